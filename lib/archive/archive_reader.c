@@ -169,6 +169,15 @@ static int chain_after(struct sc_archive_reader *r, const struct sc_archive_item
 	return rc;
 }
 
+/*
+ * Whether an owner has skipped all offsets from the reader's to FIRST. After a partial restore, neither the
+ * row counts nor the chain need show that.
+ */
+static bool follows_skip(const struct sc_archive_reader *r, uint64_t first)
+{
+	return first > r->offset && sc_archive_past(&r->archive->epoch, r->offset) >= first;
+}
+
 /* The archive's first segment has to continue the shipped pieces before it, if there are any. */
 static int check_first_join(struct sc_archive_reader *r, const struct sc_segment_info *info,
 			    struct sc_err *err)
@@ -177,19 +186,12 @@ static int check_first_join(struct sc_archive_reader *r, const struct sc_segment
 	size_t j = sc_archive_at(ships->items, ships->count, r->offset);
 	int rc;
 
-	if (j == 0 || sc_archive_past(&r->archive->epoch, r->offset) >= info->first)
+	if (j == 0)
 		return 0;
 	rc = r->chained ? 0 : chain_after(r, &ships->items[j - 1], err);
 	if (rc == 0 && !sc_hash_same(&info->tie.before, &r->chain))
 		rc = missing(r, r->offset - 1, info->first, err);
 	return rc;
-}
-
-/* Whether only skipped offsets precede the segment. Row counts cannot show that after an earlier hole. */
-static bool follows_skip(const struct sc_archive_reader *r, const struct sc_segment_info *info)
-{
-	return r->chained && sc_hash_same(&info->tie.before, &r->chain) &&
-	       sc_archive_past(&r->archive->epoch, r->offset) >= info->first;
 }
 
 /* Item I is open as SEGMENT, and nothing of what comes before it is held from r->offset on: is
@@ -202,7 +204,7 @@ static int check_join(struct sc_archive_reader *r, size_t i, struct sc_archive_s
 	uint64_t shipped;
 	int rc = 0;
 
-	if (items[i].first <= r->offset || follows_skip(r, info))
+	if (items[i].first <= r->offset || follows_skip(r, info->first))
 		return 0;
 	if (i == 0)
 		return check_first_join(r, info, err);
@@ -582,7 +584,8 @@ static int next_block(struct sc_archive_reader *r, struct sc_err *err)
 				return rc;
 		}
 		if (!r->joined)
-			r->joined = !r->chained || sc_hash_same(&block.prev, &r->chain);
+			r->joined = !r->chained || sc_hash_same(&block.prev, &r->chain) ||
+				    follows_skip(r, block.first);
 		if (!r->joined && block.last >= r->offset && block.rows)
 			return missing(r, r->offset - 1, block.first, err);
 		if (r->joined) {

@@ -19,6 +19,7 @@ struct sync {
 	bool has_unread; /* a piece of a former owner was damaged or missing */
 	uint64_t holder;
 	uint64_t last; /* the archive's last row */
+	struct sc_side_plan plan;
 	struct sc_side_files own;
 	struct sc_pieces old, now;
 	size_t matched; /* how many of the old pieces the log's files still contain */
@@ -42,43 +43,26 @@ static bool is_replaced(const struct sync *s, const struct sc_side_piece *piece)
 	return piece->until && piece->until <= s->last;
 }
 
-/*
- * The oldest file whose recovery has begun, or 0. The archive may have some of its rows, and a recovery
- * skips those only if no other file's lines were added to it.
- */
-static uint64_t find_interrupted(const struct sync *s)
+static bool needs_adopting(const struct sync *s, const struct sc_side_piece *piece)
 {
-	uint64_t file = 0, earliest = UINT64_MAX;
-
-	for (size_t i = 0; i < s->old.count; i++) {
-		const struct sc_side_piece *piece = &s->old.items[i];
-		const uint64_t until = piece->until ? piece->until : UINT64_MAX;
-
-		if (!piece->recovering || is_replaced(s, piece))
-			continue;
-		if (!file || until < earliest) {
-			file = piece->file;
-			earliest = until;
-		}
-	}
-	return file;
+	return (piece->holder != s->holder || sc_archive_restores(s->archive)) &&
+	       !is_replaced(s, piece);
 }
 
 /* Adds the messages of former owners to the log. Unreadable pieces stay listed, without a holder. */
 static int adopt(struct sync *s, struct sc_err *err)
 {
 	struct sc_side_merger merger = { .log = s->archive->log };
-	const bool restores = sc_archive_restores(s->archive);
-	/* In a live log, a recovery may be about to delete SC_RECOVERING_FILE. */
-	const uint64_t interrupted = restores ? find_interrupted(s) : 0;
 	int rc = 0;
 
+	for (size_t i = 0; rc == 0 && i < s->old.count; i = sc_pieces_file_end(&s->old, i))
+		if (s->old.items[i].recovering && needs_adopting(s, &s->old.items[i]))
+			rc = sc_side_plan_add(&s->plan, s->archive, &s->old, i, err);
 	for (size_t i = 0; rc >= 0 && i < s->old.count; i++) {
 		const struct sc_side_piece *piece = &s->old.items[i];
-		const char *name = interrupted && piece->file == interrupted ? SC_RECOVERING_FILE
-									     : SC_REFUSED_FILE;
+		const char *name = sc_side_plan_target(&s->plan, piece->file);
 
-		if ((piece->holder == s->holder && !restores) || is_replaced(s, piece))
+		if (!name || !needs_adopting(s, piece))
 			continue;
 		rc = sc_piece_get(s->archive, piece->hash, &s->text, err);
 		s->has_unread |= rc != SC_STORED_VALID;
@@ -89,7 +73,8 @@ static int adopt(struct sync *s, struct sc_err *err)
 								   .hash = piece->hash },
 					   err);
 		else if (rc >= 0)
-			rc = sc_side_merge(&merger, name, sc_bytes_span(&s->text), err);
+			rc = sc_side_merge(&merger, name, sc_side_plan_filter(&s->plan, &s->text),
+					   err);
 		if (!piece->file) /* it may overlap the next, which is then compared with it too */
 			sc_side_merger_done(&merger);
 	}
@@ -241,7 +226,7 @@ static int find_recovered(void *ret_last, const struct sc_note *note, struct sc_
 }
 
 struct earlier_hash {
-	char digits[SC_RECOVERED_DIGITS + 1];
+	uint64_t value;
 	bool found;
 };
 
@@ -250,37 +235,24 @@ static int find_earlier_hash(void *arg, const struct sc_note *note, struct sc_er
 	struct earlier_hash *hash = arg;
 
 	(void)err;
-	if (sc_span_is(note->name, SC_NOTE_RECOVERED))
-		hash->found = memmem(note->value.data, note->value.len, hash->digits,
-				     SC_RECOVERED_DIGITS) != NULL;
+	hash->found |= sc_side_note_has_hash(note, hash->value);
 	return 0;
 }
 
-/* 1 if the log is known to have recovered a file that began with the old pieces from FIRST to before END. */
-static int was_recovered(struct sync *s, size_t first, size_t end, struct sc_err *err)
+/* 1 if the log is known to have recovered a file that began as the old one at piece FIRST does. */
+static int was_recovered(struct sync *s, size_t first, struct sc_err *err)
 {
-	uint64_t hash = 0, number = 0, position;
 	struct earlier_hash earlier = { .found = false };
+	uint64_t position;
 	char source[40];
-	int rc;
+	int rc = sc_pieces_hash_file(s->archive, &s->old, first, &earlier.value, err);
 
-	for (size_t i = first; i < end; i++) {
-		rc = sc_piece_get(s->archive, s->old.items[i].hash, &s->text, err);
-		if (rc != SC_STORED_VALID)
-			return MIN(rc, 0);
-		for (struct sc_span rest = sc_bytes_span(&s->text); rest.len;) {
-			const struct sc_span line = sc_json_trim(sc_span_split(&rest, '\n'));
-
-			number++;
-			if (line.len)
-				hash = sc_refused_hash(hash, line, number);
-		}
-	}
-	snprintf(earlier.digits, sizeof(earlier.digits), SC_RECOVERED_HASH, hash);
+	if (rc != 1)
+		return rc;
 	rc = sc_log_notes(s->archive->log, find_earlier_hash, &earlier, err);
 	if (rc < 0 || earlier.found)
 		return rc < 0 ? rc : 1;
-	snprintf(source, sizeof(source), SC_REFUSED_SOURCE, hash);
+	snprintf(source, sizeof(source), SC_REFUSED_SOURCE, earlier.value);
 	return sc_log_source(s->archive->log, sc_span_str(source), &position, err);
 }
 
@@ -292,9 +264,8 @@ static int claim_recovered(struct sync *s, struct sc_err *err)
 	int rc = s->old.count ? sc_log_notes(s->archive->log, find_recovered, &recovered, err) : 0;
 
 	for (size_t first = 0, end = 0; rc >= 0 && recovered && first < s->old.count; first = end) {
-		while (end < s->old.count && pieces[end].file == pieces[first].file)
-			end++;
-		rc = pieces[first].holder == s->holder ? 0 : was_recovered(s, first, end, err);
+		end = sc_pieces_file_end(&s->old, first);
+		rc = pieces[first].holder == s->holder ? 0 : was_recovered(s, first, err);
 		for (size_t i = first; rc == 1 && i < end; i++) {
 			pieces[i].holder = s->holder;
 			pieces[i].until = 0;
@@ -421,12 +392,27 @@ static int upload(struct sync *s, bool list_is_damaged, struct sc_err *err)
 	return rc < 0 ? rc : waits || s->has_unread;
 }
 
-static int run(struct sc_archive *archive, uint64_t last, bool verify, struct sc_err *err)
+/* The rows that a partial restore omits stay readable, and may be those of a recovery. */
+static int adopt_restored(struct sync *s, struct sc_err *err)
+{
+	struct sc_archive_state state;
+	const int rc = adopt(s, err);
+
+	sc_archive_state(s->archive, &state);
+	if (rc == 0 && (s->plan.may_repeat || s->last < state.last_offset) &&
+	    sc_side_files_stamp(s->archive->log))
+		warn_of_repeats(s->archive);
+	return rc;
+}
+
+static int run(struct sc_archive *archive, uint64_t last, struct sc_span facts, bool verify,
+	       struct sc_err *err)
 {
 	struct sync s = { .archive = archive,
 			  .verify = verify,
 			  .holder = holder_of(archive),
 			  .last = last,
+			  .plan.facts = facts,
 			  .text = SC_PIECE_TEXT };
 	const int list = sc_pieces_read(archive, &s.old, err);
 	int rc = MIN(list, 0);
@@ -434,24 +420,22 @@ static int run(struct sc_archive *archive, uint64_t last, bool verify, struct sc
 	if (list == SC_STORED_DAMAGED && sc_archive_restores(archive) && archive->can_list)
 		rc = sc_pieces_find(archive, &s.old, err);
 	if (rc == 0 && !sc_log_store(archive->log))
-		rc = sc_archive_restores(archive) ? adopt(&s, err) : adopt_unrecovered(&s, err);
+		rc = sc_archive_restores(archive) ? adopt_restored(&s, err)
+						  : adopt_unrecovered(&s, err);
 	if (rc == 0 && archive->role != SC_ROLE_COPIER)
 		rc = upload(&s, list == SC_STORED_DAMAGED, err);
 	sc_bytes_done(&s.text);
+	free(s.plan.items);
 	free(s.old.items);
 	free(s.now.items);
 	return rc;
 }
 
-int sc_archive_refused_restore(struct sc_archive *archive, uint64_t last, struct sc_err *err)
+int sc_archive_refused_restore(struct sc_archive *archive, uint64_t last, struct sc_span facts,
+			       struct sc_err *err)
 {
-	struct sc_archive_state state;
-	int rc = run(archive, last, false, err);
+	const int rc = run(archive, last, facts, false, err);
 
-	/* The rows that a partial restore omits stay readable, and may be those of a recovery. */
-	sc_archive_state(archive, &state);
-	if (rc >= 0 && last < state.last_offset && sc_side_files_stamp(archive->log))
-		warn_of_repeats(archive);
 	return MIN(rc, 0);
 }
 
@@ -460,5 +444,5 @@ int sc_archive_refused_sync(struct sc_archive *archive, bool verify, struct sc_e
 	struct sc_archive_state state;
 
 	sc_archive_state(archive, &state);
-	return run(archive, state.last_offset, verify, err);
+	return run(archive, state.last_offset, SC_SPAN(""), verify, err);
 }

@@ -13,8 +13,12 @@
 
 #include "archive/archive.h"
 
-/* For a restore whose last row is LAST: adds the messages to the log, and unless it is a trial, claims them. */
-int sc_archive_refused_restore(struct sc_archive *archive, uint64_t last, struct sc_err *err);
+/*
+ * For a restore whose last row is LAST, with the FACTS of sc_build_facts: adds the messages to the log, and
+ * unless it is a trial, claims them.
+ */
+int sc_archive_refused_restore(struct sc_archive *archive, uint64_t last, struct sc_span facts,
+			       struct sc_err *err);
 /* For the owner. With VERIFY it reads both copies whole. 1: pieces wait for recovered rows, or to be read. */
 int sc_archive_refused_sync(struct sc_archive *archive, bool verify, struct sc_err *err);
 

@@ -34,4 +34,36 @@ int sc_pieces_write(struct sc_archive *archive, const struct sc_pieces *old, con
 int sc_piece_get(struct sc_archive *archive, uint64_t hash, struct sc_bytes *text, struct sc_err *err);
 int sc_piece_put(struct sc_archive *archive, uint64_t hash, struct sc_span text, struct sc_err *err);
 
+/* refused_plan.c. FIRST is the index in LIST of a file's first piece. */
+size_t sc_pieces_file_end(const struct sc_pieces *list, size_t first);
+/* 1 and the file's sc_refused_hash; 0: a piece is unreadable. */
+int sc_pieces_hash_file(struct sc_archive *archive, const struct sc_pieces *list, size_t first,
+			uint64_t *ret_hash, struct sc_err *err);
+/* Whether NOTE shows that the last recovered file had this HASH before it grew. */
+bool sc_side_note_has_hash(const struct sc_note *note, uint64_t hash);
+
+/* An archived file whose recovery has begun. */
+struct sc_side_begun {
+	uint64_t id, until;
+	char source[40]; /* empty if it is unreadable */
+	bool has_rows;   /* in the restored log */
+};
+
+/* The caller sets only `facts`, and frees `items`. */
+struct sc_side_plan {
+	struct sc_span facts; /* the sources and notes of a restored log */
+	struct sc_side_begun *items;
+	size_t count, cap;
+	struct sc_side_begun apart; /* id 0: none */
+	bool may_repeat;            /* a file was recovered with lines that the archive lacks */
+};
+
+/* Call it for each such file that is to be adopted, in the order of LIST. */
+int sc_side_plan_add(struct sc_side_plan *plan, struct sc_archive *archive, const struct sc_pieces *list,
+		     size_t first, struct sc_err *err);
+/* The side file that gets the lines of the file ID, or NULL if the log has all its rows. */
+const char *sc_side_plan_target(const struct sc_side_plan *plan, uint64_t id);
+/* Deletes the records that were set aside again from a file that will be recovered from its start. */
+struct sc_span sc_side_plan_filter(const struct sc_side_plan *plan, struct sc_bytes *text);
+
 #endif

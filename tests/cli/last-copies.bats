@@ -88,3 +88,31 @@ begins_after_damage() { # OPTION...
 	sc-seal t --archive "$archive" --accept-loss
 	begins_after_damage
 }
+
+@test "a partial restore without an intact segment loses no expired rows, and takes the segment back" {
+	add 1 1000
+	for first in 1001 2001; do # the archive forgets the first of these two offset gaps
+		sc-seal -q t -A A --take-over
+		add $first $((first + 999)) --keep-archive 1B
+	done
+	first=$(sc-catchup A/t | jq -s '.[0][0]')
+	mv A intact
+	for harm in flip rm; do
+		rm -rf t A
+		cp -a intact A
+		$harm "$(segment A/t "$first")"
+		sc-log restore -q t --archive A --partial
+		sc-log info t --json | jq -e ".losses[0].first == $first"
+		cp intact/t/sealed/* A/t/sealed
+		echo 3001 | sc-log append -q t
+		for options in --ship '--force --scrub 0' '--keep-rows 1'; do
+			# shellcheck disable=SC2086
+			sc-seal t --archive A $options
+			sc-catchup t --payload | cmp - <(seq 2001 3001)
+			sc-catchup A/t --payload | cmp - <(seq 2001 3001)
+		done
+		sc-log check t
+		sc-log restore -q "$harm/t" --archive A --copy
+		sc-catchup "$harm/t" --payload | cmp - <(seq 2001 3001)
+	done
+}

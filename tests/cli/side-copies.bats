@@ -311,3 +311,32 @@ restores() {
 	recover t
 	equal "$(sc-catchup t --from 7 --payload)" "$(seq 7 10)"
 }
+
+@test "a restore that meets three side files stores each message once" {
+	add 1 3
+	records 4 5 >t/refused.recovering.jsonl
+	set_aside 6 7
+	upload
+	recover t
+	sc-seal t --force
+	set_aside 99 99 # neither this file nor its row reaches the archive
+	recover t
+	set_aside 8 9
+	upload
+	sc-log restore -q new/t --archive A
+	recover new/t
+	has_rows new/t 9
+}
+
+@test "a restore keeps one record of a message that two recoveries have set aside again" {
+	add 1 3
+	set_aside 4 6
+	upload
+	for limit in 4 5; do
+		run -1 sc-capture --log t t/refused.jsonl --map "if . > $limit then error(\"later\") else . end"
+		upload
+	done
+	sc-log restore -q new/t --archive A
+	recover new/t
+	has_rows new/t 6
+}

@@ -152,6 +152,44 @@ static int lose_up_to(struct sc_restore *r, uint64_t last, struct sc_err *err)
 	return sc_build_lose(r->build, r->lost_rows, last, has_chain ? &chain : NULL, err);
 }
 
+/* The offsets in [FIRST, NEXT) that no owner is known to have skipped. */
+static uint64_t count_assigned(const struct sc_archive_epoch *epoch, uint64_t first, uint64_t next)
+{
+	uint64_t count = next - first;
+
+	for (size_t i = 0; i < epoch->burn_count; i++) {
+		const uint64_t from = MAX(epoch->burns[i].first, first);
+		const uint64_t to = MIN(epoch->burns[i].next, next);
+
+		if (from < to)
+			count -= to - from;
+	}
+	return count;
+}
+
+/*
+ * The floor of a log without an intact row, whose archive begins at FIRST. Unless a segment's index is
+ * readable, the count of the earlier rows is estimated from the floor that the lost log last uploaded.
+ */
+static struct sc_floor find_floor(struct sc_restore *r, uint64_t first)
+{
+	const struct sc_archive_epoch *epoch = &r->archive.epoch;
+	struct sc_floor floor = r->settings->floor;
+	struct sc_log_point start;
+	struct sc_err ignored;
+
+	if (sc_archive_start(&r->archive, &start, &ignored) == 1)
+		floor = (struct sc_floor){ start.offset, start.rows, start.bytes };
+	if (floor.offset <= first) {
+		floor.rows += count_assigned(epoch, floor.offset, first);
+	} else {
+		const uint64_t later = count_assigned(epoch, first, floor.offset);
+
+		floor.rows -= MIN(later, floor.rows);
+	}
+	return (struct sc_floor){ first, floor.rows, floor.rows ? floor.bytes : 0 };
+}
+
 /*
  * With --partial, what the archive has or lists after the restored rows becomes a hole of the log. Its
  * objects stay valid, so readers still get the intact ones, and an error for the others.
@@ -163,18 +201,19 @@ static int note_lost_end(struct sc_restore *r, struct sc_err *err)
 						archive->ships,
 						{ archive->items, archive->count, 0 } };
 	uint64_t first = MAX(sc_build_end(r->build, &r->last).offset, archive->epoch.floor);
-	uint64_t next = first;
+	uint64_t next = first, oldest = UINT64_MAX;
 
-	for (size_t i = 0; r->o->partial && i < SC_COUNT(all); i++)
-		if (all[i].count)
-			next = MAX(next, all[i].items[all[i].count - 1].last + 1);
-	r->lost_rows = next - first;
-	for (size_t i = 0; i < archive->epoch.burn_count; i++) {
-		const struct sc_archive_burn *b = &archive->epoch.burns[i];
-
-		if (b->first >= first && b->next <= next)
-			r->lost_rows -= b->next - b->first;
+	for (size_t i = 0; r->o->partial && i < SC_COUNT(all); i++) {
+		if (!all[i].count)
+			continue;
+		oldest = MIN(oldest, all[i].items[0].first);
+		next = MAX(next, all[i].items[all[i].count - 1].last + 1);
 	}
+	if (!r->last && first < next) {
+		first = MAX(first, oldest);
+		sc_build_start_at(r->build, find_floor(r, first));
+	}
+	r->lost_rows = count_assigned(&archive->epoch, first, next);
 	return r->lost_rows ? lose_up_to(r, next - 1, err) : 0;
 }
 
@@ -316,7 +355,9 @@ static int fetch_records(struct sc_restore *r, struct sc_err *err)
 			rc = sc_archive_inherit_table(&r->archive, err);
 		}
 	}
-	return rc == 0 && has_messages ? sc_archive_refused_restore(&r->archive, r->last, err) : rc;
+	if (rc < 0 || !has_messages)
+		return rc;
+	return sc_archive_refused_restore(&r->archive, r->last, sc_build_facts(r->build), err);
 }
 
 /* The rest, which makes it a log. */

@@ -119,6 +119,9 @@ static int joins(struct sc_restore *r, size_t i, const struct sc_segment_info *i
 		return sc_hash_same(&info->tie.after, &front->before);
 	if (front->overlap && front->overlap <= info->last + 1)
 		return 0;
+	if (front->first > info->last + 1 &&
+	    sc_archive_past(&r->archive.epoch, info->last + 1) >= front->first)
+		return 0; /* a partial restore had to estimate its counts */
 	rc = was_given_up(r, i, behind, front->first, front->rows, err);
 	if (rc == 1 || (r->o->partial && (rc == 0 || rc == SC_E_DATA || rc == SC_E_NOLOG)))
 		return 0;

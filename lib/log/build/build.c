@@ -33,6 +33,7 @@ void sc_build_free(struct sc_build *b)
 	if (!b)
 		return;
 	sc_build_close_journals(b);
+	sc_bytes_done(&b->facts);
 	sc_tier_list_done(&b->kept);
 	sc_log_done(&b->log);
 	free(b);
@@ -289,6 +290,14 @@ int sc_build_begin(struct sc_build *b, const struct sc_segment_info *last, struc
 		.hash = last->tie.after,
 	};
 	return sc_build_begin_journals(b, last->tie.checkpoint, err);
+}
+
+void sc_build_start_at(struct sc_build *b, struct sc_floor floor)
+{
+	b->floor = floor;
+	b->state.next = floor.offset;
+	b->state.rows = floor.rows;
+	b->state.bytes = floor.bytes;
 }
 
 int sc_build_lose(struct sc_build *b, uint64_t rows, uint64_t last, const struct sc_hash *chain,

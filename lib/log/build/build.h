@@ -43,6 +43,8 @@ bool sc_build_follows(const struct sc_build *b, const struct sc_block *block);
 /* BLOCK follows, and its bytes are at DATA. ORIGIN names it in errors. */
 int sc_build_add_block(struct sc_build *b, const struct sc_block *block, const char *data,
 		       const char *origin, struct sc_err *err);
+/* For a build that has found no segment and no block: the log begins at FLOOR. */
+void sc_build_start_at(struct sc_build *b, struct sc_floor floor);
 /* ROWS rows after the end, up to offset LAST, are lost. CHAIN is the hash after them, or NULL if that is
  * unknown. Nothing can be added afterwards. */
 int sc_build_lose(struct sc_build *b, uint64_t rows, uint64_t last, const struct sc_hash *chain,
@@ -64,6 +66,8 @@ int sc_build_prepend(struct sc_build *b, const struct sc_segment_info *info, str
 
 /* Completes the files; the next row will get offset NEXT. Sets the floor in the settings. */
 int sc_build_finish(struct sc_build *b, uint64_t next, struct sc_err *err);
+/* After that: the sources, producers and notes, as the extensions of a block. */
+struct sc_span sc_build_facts(const struct sc_build *b);
 /* Writes log.json, unless the stage is SC_BUILD_COMMITTED, and removes restore.json. */
 int sc_build_commit(struct sc_build *b, struct sc_err *err);
 /* All steps after the claim, for a log without rows that continues at START with these sources and

@@ -20,6 +20,7 @@ struct sc_build {
 	int journal_fd;
 	struct sc_kv *kv; /* a scratch index, for the sources and producers */
 	struct sc_kv_txn *txn;
+	struct sc_bytes facts; /* its content, once the journals are complete */
 };
 
 /* Starts from b->state and FACTS. */

@@ -163,18 +163,23 @@ int sc_build_add_block(struct sc_build *b, const struct sc_block *block, const c
 
 int sc_build_end_journals(struct sc_build *b, uint64_t next, struct sc_err *err)
 {
-	struct sc_bytes facts = { .max = SC_BLOCK_EXT_MAX };
 	int rc = sync_journal(b, err);
 
+	sc_bytes_done(&b->facts);
+	sc_bytes_init(&b->facts, SC_BLOCK_EXT_MAX);
 	if (rc == 0)
-		rc = sc_source_checkpoint(b->txn, &facts, err);
+		rc = sc_source_checkpoint(b->txn, &b->facts, err);
 	sc_build_close_journals(b);
 	b->state.next = next;
 	if (b->lost_end) /* an anchor that names the last journal would hide the loss between them */
 		b->state.journal = b->state.end = 0;
 	if (rc == 0 && next != b->state.journal)
-		rc = sc_journal_begin(&b->log, &b->state, sc_bytes_span(&facts), err);
+		rc = sc_journal_begin(&b->log, &b->state, sc_build_facts(b), err);
 	sc_journal_close(&b->log);
-	sc_bytes_done(&facts);
 	return rc;
+}
+
+struct sc_span sc_build_facts(const struct sc_build *b)
+{
+	return sc_bytes_span(&b->facts);
 }

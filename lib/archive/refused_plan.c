@@ -1,0 +1,139 @@
+/*
+ * archive/refused_plan.c: where a new owner puts the archive's side files, so that no message is stored twice.
+ *
+ * A recovery recognizes its earlier work by the hash of a whole file, and a log has only two side files. One
+ * archived file can therefore stay apart, and the others must be joined.
+ */
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "archive/refused_internal.h"
+#include "log/report/side.h"
+#include "log/stored.h"
+
+size_t sc_pieces_file_end(const struct sc_pieces *list, size_t first)
+{
+	size_t end = first;
+
+	while (end < list->count && list->items[end].file == list->items[first].file)
+		end++;
+	return end;
+}
+
+int sc_pieces_hash_file(struct sc_archive *archive, const struct sc_pieces *list, size_t first,
+			uint64_t *ret_hash, struct sc_err *err)
+{
+	const size_t end = sc_pieces_file_end(list, first);
+	struct sc_bytes text = SC_PIECE_TEXT;
+	uint64_t hash = 0, number = 0;
+	int rc = SC_STORED_VALID;
+
+	for (size_t i = first; rc == SC_STORED_VALID && i < end; i++) {
+		rc = sc_piece_get(archive, list->items[i].hash, &text, err);
+		for (struct sc_span rest = sc_bytes_span(&text); rest.len;) {
+			const struct sc_span line = sc_json_trim(sc_span_split(&rest, '\n'));
+
+			number++;
+			if (line.len)
+				hash = sc_refused_hash(hash, line, number);
+		}
+	}
+	sc_bytes_done(&text);
+	if (rc != SC_STORED_VALID)
+		return MIN(rc, 0);
+	*ret_hash = hash;
+	return 1;
+}
+
+bool sc_side_note_has_hash(const struct sc_note *note, uint64_t hash)
+{
+	char digits[SC_RECOVERED_DIGITS + 1];
+
+	snprintf(digits, sizeof(digits), SC_RECOVERED_HASH, hash);
+	return sc_span_is(note->name, SC_NOTE_RECOVERED) &&
+	       memmem(note->value.data, note->value.len, digits, SC_RECOVERED_DIGITS);
+}
+
+/* Whether a restore keeps FILE apart, rather than OTHER, which is listed before it. */
+static bool is_interrupted(const struct sc_side_begun *file, const struct sc_side_begun *other)
+{
+	/* Recoveries run in order: the rows end in the newest file that has any, or before the oldest. */
+	if (file->has_rows != other->has_rows)
+		return file->has_rows;
+	return file->has_rows ? file->until >= other->until : file->until < other->until;
+}
+
+int sc_side_plan_add(struct sc_side_plan *plan, struct sc_archive *archive,
+		     const struct sc_pieces *list, size_t first, struct sc_err *err)
+{
+	const struct sc_side_piece *piece = &list->items[first];
+	struct sc_side_begun file = { .id = piece->file,
+				      .until = piece->until ? piece->until : UINT64_MAX };
+	struct sc_ext ext;
+	uint64_t hash = 0;
+	const int rc = sc_pieces_hash_file(archive, list, first, &hash, err);
+
+	if (rc < 0)
+		return rc;
+	if (rc == 1)
+		snprintf(file.source, sizeof(file.source), SC_REFUSED_SOURCE, hash);
+	for (struct sc_span rest = plan->facts; rc == 1 && sc_ext_next(&rest, &ext);) {
+		file.has_rows |= ext.kind == SC_EXT_SOURCE && sc_span_is(ext.name, file.source);
+		plan->may_repeat |= ext.kind == SC_EXT_NOTE &&
+				    sc_side_note_has_hash(&ext.note, hash);
+	}
+	if (SC_ARRAY_RESERVE(plan->items, plan->cap, plan->count + 1) < 0)
+		return sc_err_nomem(err, SC_PIECES_TRIED);
+	plan->items[plan->count++] = file;
+	/* In a live log, a recovery may be about to delete SC_RECOVERING_FILE. */
+	if (sc_archive_restores(archive) &&
+	    (!plan->apart.id || is_interrupted(&file, &plan->apart)))
+		plan->apart = file;
+	return 0;
+}
+
+const char *sc_side_plan_target(const struct sc_side_plan *plan, uint64_t id)
+{
+	if (id && id == plan->apart.id)
+		return SC_RECOVERING_FILE;
+	for (size_t i = 0; i < plan->count; i++)
+		if (plan->items[i].id == id && plan->items[i].has_rows)
+			return NULL;
+	return SC_REFUSED_FILE;
+}
+
+/* The reason of a record that was set aside again names the source that it came from. */
+static bool repeats_joined_file(const struct sc_side_plan *plan, struct sc_span line)
+{
+	struct sc_refused record;
+
+	if (!plan->count || !sc_refused_parse(line, &record))
+		return false;
+	for (size_t i = 0; i < plan->count; i++) {
+		const struct sc_side_begun *file = &plan->items[i];
+		const bool is_joined = file->id != plan->apart.id && !file->has_rows;
+
+		if (is_joined && file->source[0] &&
+		    memmem(record.reason.data, record.reason.len, file->source,
+			   strlen(file->source)))
+			return true;
+	}
+	return false;
+}
+
+struct sc_span sc_side_plan_filter(const struct sc_side_plan *plan, struct sc_bytes *text)
+{
+	size_t kept = 0;
+
+	for (struct sc_span rest = sc_bytes_span(text); rest.len;) {
+		const size_t before = rest.len;
+		const struct sc_span line = sc_span_split(&rest, '\n');
+
+		if (repeats_joined_file(plan, line))
+			continue;
+		memmove(text->data + kept, line.data, before - rest.len);
+		kept += before - rest.len;
+	}
+	text->len = kept;
+	return sc_bytes_span(text);
+}
