@@ -128,6 +128,9 @@ static int add_entry(const struct sc_log *log, struct sc_offsets rows, enum sc_l
 	entry.key = sc_span_str(key);
 	rc = sc_outage_put(&entry, &line) < 0 ? sc_err_nomem(err, TRIED)
 					      : sc_outages_add(log, sc_bytes_span(&line), err);
+	/* No other file shows dropped rows. Unlike an append, a merge can use the log's reserve. */
+	if (rc < 0 && state == SC_LOSS_DROPPED && sc_log_no_space(err))
+		rc = sc_outages_merge(log, &line, err);
 	sc_bytes_done(&line);
 	return rc;
 }
