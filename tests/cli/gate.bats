@@ -287,3 +287,28 @@ unreadable_move() {
 		equal "$(jq -c .key $copy/outages.jsonl)" '{"first":11,"last":40,"state":"dropped"}'
 	done
 }
+
+@test "rows that are dropped on a full disk are recorded, even if that frees no space" {
+	mkdir small
+	mount -t tmpfs -o size=8m none small 2>/dev/null || skip 'cannot mount'
+	seq 3 | sc-log append -q --create small/t
+	sc-seal small/t --force --archive A
+	sc-log trim small/t --before 4
+	for row in {4..9}; do sc-log append -q small/t <<<"$row"; done
+	rm small/t/log.copy.json # as an earlier trim on a full disk does
+	cat /dev/zero >small/ballast || :
+	sc-log trim small/t --before 6 --drop-unarchived
+	sc-log info small/t | grep -x 'loss  *offsets 4 to 5, dropped'
+}
+
+@test "a reader resumes after a deleted segment that was repaired before an offset gap" {
+	add 1 3
+	add 4 6
+	rm -r t
+	sc-log restore t --archive A
+	add 7 9
+	rm "$(segment t 4)" t/index.mdb
+	sc-seal t --archive A --scrub 0
+	sc-seal t --archive A --keep-rows 1
+	equal "$(sc-log read t --from 7 --payload)" "$(seq 7 9)"
+}

@@ -121,7 +121,7 @@ class Restore(Judge, commands=("sc-log restore",)):
             world.retire(backup)
         place = os.path.dirname(self.path) if self.path else backup.archiving.place
         archived = self.archive.rows | self.archive.unreadable
-        log = Log(path, local.stream, Archiving(place, archived), tip=self.tip, archive=local.archive)
+        log = Log(path, local.stream, Archiving(place, archived), tip=self.tip, archive=local.archive, restored_floor=local.floor)
         if self.command.has("--partial") and not world.repairs:
             log.tip = local.tip
         elif self.command.has("--partial"):  # the rows after the restored ones are a hole

@@ -115,6 +115,8 @@ def subscribe(world: World, log: Log) -> None:
     cursor = world.pick(deleted[-1:] if deleted and world.chance(0.5) else rows[:-1])
     rows = rows[rows.index(cursor) + 1 :]
     server, client = ("", "") if local.issuperset(rows) else world.pick([("--replay-archive", ""), ("", "--catch-up")])
+    if cursor.offset + 1 < log.restored_floor and not server:
+        client = "--catch-up"  # only the archive shows whether those offsets had rows
     if causes.damaged_rows(world, log):
         needs_deleted_rows = cursor.offset + 1 < world.local(log).floor
         server, client = "--replay-archive" * needs_deleted_rows, ""

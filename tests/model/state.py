@@ -158,6 +158,7 @@ class Log:
     uploaded_aside: frozenset[str] = frozenset()  # those that its archive has had, unless sc-seal has had reason to doubt it
     clock: Clock = field(default_factory=Clock)
     stamps: dict[Row, int] = field(default_factory=dict)  # the append times that its reader last printed
+    restored_floor: int = 0  # the first offset that its restore has fetched
     may_reuse: bool = False  # it comes from a copy that could not know which offsets were assigned
     displaced_by: str | None = None  # the owner's name of the restored log that took its archive
     displaced_after: Row | None = None  # the archive's last row at that time

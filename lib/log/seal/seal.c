@@ -295,7 +295,8 @@ int sc_seal_remove(struct sc_seal *seal, uint64_t before, const struct sc_seal_o
 	if (go && !seal->dry) {
 		int64_t held_us = 0;
 
-		rc = sc_trim_held(seal->log, items[go - 1].next, &held_us, err);
+		/* Not past an offset gap that follows, or a cursor at that row would seem to lag. */
+		rc = sc_trim_held(seal->log, items[go - 1].last + 1, &held_us, err);
 		if (held_us > seal->report.held_us)
 			seal->report.held_us = held_us;
 	}
