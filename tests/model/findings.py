@@ -63,7 +63,8 @@ def audit_named(world: World, log: Log, stopped: Result) -> None:
     recorded = log.archiving.confirmed | {row for row in log.history if end < row.offset < world.local(log).shared_end}
     withdrawn = {row for row in recorded - archive.unreadable if not archive.covers(row)}  # it is an older copy
     diverged = stopped.error.get("why") == "diverged" and "diverged" in causes.of_own_archive(world, log).all
-    had_expired = archive.floor <= last < files.load(f"{log.path}/archive.json").get("start", 0)  # an older copy lists them
+    starts_earlier = any(row.offset <= last for row in archive.rows | archive.unreadable | archive.unsent)  # it is an older copy
+    had_expired = starts_earlier and last < files.load(f"{log.path}/archive.json").get("start", 0)
     was_replaced = diverged or had_expired or any(first <= row.offset <= last for row in withdrawn)
     if was_replaced and files.on_s3(archive.path) and not log.noticed:
         return  # the check makes no request, and sc-seal has not seen this archive yet

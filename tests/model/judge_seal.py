@@ -109,6 +109,8 @@ class Trim(Deleting, commands=("sc-log trim",)):
             self.fault("not-done", f"left the rows {spans(left)}")
         if result.refused and self.found.all:
             self.log.failed = True
+        if "sources" in self.causes.all and "its sources are lost" in result.stderr:
+            self.forget_sources()
 
 
 class Seal(Deleting, commands=("sc-seal",)):
@@ -144,7 +146,7 @@ class Seal(Deleting, commands=("sc-seal",)):
         self.limited = command.has("--keep-rows", "--keep-local")
         self.causes.add("unarchived", self.log.store and self.limited and self.unverified(self.local.rows))
         given_up = self.damaged & self.log.archiving.accepted - self.archive.rows  # their damaged file blocks retention
-        self.causes.add("unarchived", self.limited and self.path and self.local.damaged and given_up)
+        self.causes.add("unarchived", self.limited and self.path and given_up & self.local.broken)
         self.causes.add("taken_over", self.log.store and self.archive.owner not in self.owners())
         self.causes.add("forked", causes.is_forked(self.log))
         self.causes.add("store-url", (self.limited or command.has("--keep-archive")) and causes.has_wrong_store_url(self.log))

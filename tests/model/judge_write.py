@@ -60,9 +60,7 @@ class Reindex(Judge, commands=("sc-log reindex",)):
             log.owed -= lost
             log.archiving.drop(lost, destroyed=True)
         if result.status == 0 and "sources" in self.causes.all:
-            world.aside_again |= {row for row in log.history if row_id(row.line) in self.local.aside}
-            for row in log.history:
-                row.source_forgotten = True
+            self.forget_sources()
         super().conclude(result)
 
 

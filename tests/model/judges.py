@@ -37,6 +37,11 @@ class Judge:
         """In an earlier release without an index, a missing file keeps the log from opening."""
         return not self.world.repairs and bool(damaged_rows(self.world, self.log) - self.log.reindexed - self.local.broken)
 
+    def forget_sources(self) -> None:
+        self.world.aside_again |= {row for row in self.log.history if row_id(row.line) in self.local.aside}
+        for row in self.log.history:
+            row.source_forgotten = True
+
     def before(self) -> None:
         pass
 
