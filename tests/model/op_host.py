@@ -96,7 +96,10 @@ def correct_times(world: World, log: Log) -> None:
     append = f"sc-log append {log.path}"
     if log.store or world.full or not causes.is_future(world, log, log.tip):
         return
-    if not heed(world, append, run(world, append, batch(world), insist=True)):
+    result = run(world, append, batch(world), insist=True)
+    if result.status:  # the advice of that refusal was followed, and only a successful append warns
+        result = run(world, append, batch(world), insist=True)
+    if not heed(world, append, result):
         world.fault("check-clock", f"{append} names no command that corrects the log's times")
         return
     audit(world)
