@@ -115,6 +115,9 @@ def view_of_log(world: World, log: Log) -> View:
     found = causes.of_own_archive(world, log)
     if archive.stream == log.stream:
         log.owed -= {row for row in log.owed - local.rows if row.offset < archive.floor}  # --keep-archive
+    if archive.stream == log.stream and log.store:  # it has followed a peer's --new-archive, which named the rows left behind
+        start = min((row.offset for row in archive.rows | archive.unreadable), default=local.floor)
+        log.owed -= {row for row in log.archiving.accepted if row.offset < min(start, local.floor)}
     foreign = found.binding & FOREIGN or log.store and found.all & (causes.ELSEWHERE | {"diverged"})
     foreign = foreign or "archive_older" in found.all and archive.epoch < local.epoch  # it may be of another timeline
     at_hand = local.rows | (set() if foreign else archive.rows)

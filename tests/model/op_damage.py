@@ -181,6 +181,8 @@ def damage_file(world: World, log: Log, root: str, kind: str, path: str) -> None
     elif done.remains and damage.is_writable(world, path) and (root != log.path or world.logs.get(log.path) is log):
         if not cured or kind != "table":
             damage.put_back(world, path, done.saved)
+        if path.endswith("/archive-shared.json"):  # as after replication, the store's location is news to the replica
+            log.archive = world.local(log).archive or log.archive
     if path.endswith("/outages.jsonl") and done.how != "missing":  # a restore keeps a damaged line, which may hide a gap
         for restored in [other for other in world.logs.values() if other not in earlier_logs]:
             cure(world, restored)
