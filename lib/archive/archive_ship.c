@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "base/file.h"
+#include "base/search.h"
 #include "archive/archive_internal.h"
 #include "archive/holdings.h"
 #include "archive/trimmed.h"
@@ -143,7 +144,10 @@ static int delete_piece(struct sc_archive *archive, const struct sc_archive_item
 	return sc_archive_delete_spare(archive, key, err);
 }
 
-/* Those that the new one holds go, now that it is there and the archive is still ours. */
+/*
+ * Deletes the pieces that ITEM replaces. This needs no gate: after pass_earlier_pieces, all their rows are
+ * in the blocks of ITEM, which were just verified in the log's journal.
+ */
 static int remove_covered(struct sc_archive *archive, const struct sc_archive_item *item,
 			  struct sc_err *err)
 {
@@ -205,16 +209,16 @@ static int ship_piece(struct sc_archive *archive, const struct sc_piece *piece,
 }
 
 /*
- * The offset after the pieces that end before JOURNAL, or START if none is that late. The log has lost
- * their rows, so they must not be replaced by a piece of that journal whose name spans them.
+ * The offset after the pieces that begin before JOURNAL, or START if none is that late. The log lacks
+ * rows of theirs, so they must not be replaced by a piece of that journal whose name spans them.
  */
 static uint64_t pass_earlier_pieces(const struct sc_archive *archive, uint64_t start,
 				    uint64_t journal)
 {
 	const struct sc_archive_items *ships = &archive->ships;
-	const size_t earlier = sc_archive_at(ships->items, ships->count, journal);
+	const size_t earlier = SC_SEARCH(i, ships->count, ships->items[i].first >= journal);
 
-	if (!earlier || ships->items[earlier - 1].last < start)
+	if (start >= journal || !earlier || ships->items[earlier - 1].last < start)
 		return start;
 	return sc_archive_shipped_reach(archive, ships->items[earlier - 1].last + 1);
 }
