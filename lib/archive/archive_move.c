@@ -6,11 +6,13 @@
  */
 #include <errno.h>
 #include <inttypes.h>
+#include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/param.h>
 #include <unistd.h>
 
 #include "archive/archive_internal.h"
+#include "archive/hidden.h"
 #include "base/file.h"
 #include "log/replica/status.h"
 
@@ -102,6 +104,27 @@ static int copy_object(const struct move *m, const char *name, const struct sc_a
 	return rc;
 }
 
+static int copy_segment(const struct move *m, const struct sc_archive_item *item,
+			struct sc_err *err)
+{
+	char key[SC_ARCHIVE_KEY];
+
+	sc_archive_key(m->from, item, key);
+	return copy_object(m, key + strlen(m->from->prefix), item, err);
+}
+
+static int copy_hidden(const struct move *m, const struct sc_archive_item *damaged,
+		       struct sc_err *err)
+{
+	struct sc_archive_items hidden = { .items = NULL };
+	int rc = sc_hidden_list(m->from, *damaged, &hidden, err);
+
+	for (size_t i = 0; rc == 0 && i < hidden.count; i++)
+		rc = copy_segment(m, &hidden.items[i], err);
+	free(hidden.items);
+	return rc;
+}
+
 /* The take-over that follows rebuilds the damaged pages. */
 static int copy_list(const struct move *m, struct sc_err *err)
 {
@@ -126,8 +149,9 @@ static int copy_objects(const struct move *m, struct sc_err *err)
 	int rc = sc_store_check_conditions(sc_archive_writable(m->to), m->to->prefix, err);
 
 	for (size_t i = 0; rc == 0 && i < from->count && from->items[i].last < m->end; i++) {
-		sc_archive_key(from, &from->items[i], key);
-		rc = copy_object(m, key + skip, &from->items[i], err);
+		rc = copy_segment(m, &from->items[i], err);
+		if (rc == 0 && sc_archive_has_item(&from->damaged, &from->items[i]))
+			rc = copy_hidden(m, &from->items[i], err);
 	}
 	for (size_t i = 0; rc == 0 && i < from->ships.count && from->ships.items[i].last < m->end;
 	     i++) {

@@ -2,9 +2,11 @@
 #include "archive/gate.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 #include <sys/param.h>
 
 #include "archive/archive_internal.h"
+#include "archive/hidden.h"
 #include "archive/losses.h"
 #include "base/file.h"
 
@@ -90,6 +92,31 @@ static int verify_copy(struct sc_archive *archive, const struct sc_archive_item 
 	return rc;
 }
 
+/*
+ * *ITEM is damaged or missing. 1 if its damage was accepted and it hides an intact segment with offset AT,
+ * which *ITEM becomes; 0.
+ */
+static int verify_replacement(struct sc_archive *archive, uint64_t at, struct sc_archive_item *item,
+			      struct sc_err *err)
+{
+	struct sc_archive_items hidden = { .items = NULL };
+	struct sc_damage damage = { .hash = 0 };
+	int rc = sc_damage_read(archive->log, &damage, err);
+
+	if (rc == 0 && sc_damage_tolerates(&damage, SC_RETAIN_ARCHIVE, item->first, item->last + 1))
+		rc = sc_hidden_list(archive, *item, &hidden, err);
+	at = sc_archive_past(&archive->epoch, at);
+	for (size_t i = 0; rc == 0 && i < hidden.count; i++) {
+		if (hidden.items[i].first <= at && at <= hidden.items[i].last)
+			rc = verify_copy(archive, &hidden.items[i], err);
+		if (rc == 1)
+			*item = hidden.items[i];
+	}
+	free(hidden.items);
+	sc_damage_done(&damage);
+	return rc;
+}
+
 /* Whether this round has already shown enough about ITEM, from offset AT on. */
 static bool is_verified(const struct sc_archive *archive, enum sc_copy copy,
 			const struct sc_archive_item *item, uint64_t at)
@@ -127,6 +154,8 @@ int sc_gate_verify(struct sc_archive *archive, enum sc_copy copy, uint64_t from,
 		}
 		if (!is_verified(archive, copy, &item, at)) {
 			rc = verify_copy(archive, &item, err);
+			if (rc == 0)
+				rc = verify_replacement(archive, at, &item, err);
 			if (rc == 1 &&
 			    sc_ranges_add(&archive->verified, at, item.last + 1, err) < 0)
 				rc = SC_E_NOMEM;

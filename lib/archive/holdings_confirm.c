@@ -617,7 +617,7 @@ static int audit_objects(struct sc_archive *archive, const struct sc_archive_opt
 	for (size_t i = 0; i < archive->damaged.count; i++) {
 		const struct sc_archive_item *item = &archive->damaged.items[i];
 
-		if (!sc_damage_is_accepted(&damage, item->first, item->last + 1))
+		if (!sc_damage_tolerates(&damage, SC_RETAIN_ARCHIVE, item->first, item->last + 1))
 			(item->piece ? sc_archive_ship_key : sc_archive_key)(archive, item, key);
 	}
 	for (enum sc_archive_file file = 0; file < SC_FILES; file++)

@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "archive/archive_internal.h"
+#include "archive/hidden.h"
 #include "archive/outages.h"
 #include "log/hole.h"
 #include "log/seal/repair.h"
@@ -191,6 +192,25 @@ static int revisit_object(struct sc_archive *archive, const struct sc_archive_it
 											      : rc;
 }
 
+/* Accepts the damaged ITEM if some of its rows are recorded as ACCEPTED, and the others were replaced. */
+static int adopt_acceptance(struct sc_archive *archive, struct sc_archive_item item,
+			    const struct sc_ranges *accepted, struct sc_damage *damage,
+			    struct sc_err *err)
+{
+	struct sc_ranges settled = { .items = NULL };
+	int rc;
+
+	if (!sc_ranges_overlap(accepted, item.first, item.last + 1))
+		return 0;
+	rc = sc_ranges_add_all(&settled, accepted, err);
+	if (rc == 0)
+		rc = sc_hidden_verify(archive, item, &settled, err);
+	if (rc == 0 && sc_ranges_reach(&settled, item.first) > item.last)
+		rc = sc_ranges_add(&damage->accepted, item.first, item.last + 1, err);
+	sc_ranges_done(&settled);
+	return rc;
+}
+
 int sc_archive_losses_revisit(struct sc_archive *archive, struct sc_damage *damage,
 			      struct sc_err *err)
 {
@@ -210,11 +230,9 @@ int sc_archive_losses_revisit(struct sc_archive *archive, struct sc_damage *dama
 					    MIN(rows.next, item.last + 1) };
 		rc = revisit_object(archive, &item, rows, state, damage, err);
 	}
-	for (size_t i = 0; rc == 0 && i < archive->damaged.count; i++) {
-		item = archive->damaged.items[i];
-		if (sc_ranges_reach(&recorded.rows[SC_LOSS_ACCEPTED], item.first) > item.last)
-			rc = sc_ranges_add(&damage->accepted, item.first, item.last + 1, err);
-	}
+	for (size_t i = 0; rc == 0 && i < archive->damaged.count; i++)
+		rc = adopt_acceptance(archive, archive->damaged.items[i],
+				      &recorded.rows[SC_LOSS_ACCEPTED], damage, err);
 	sc_losses_done(&recorded);
 	return rc;
 }

@@ -4,6 +4,7 @@
 #include <sys/param.h>
 
 #include "archive/archive_internal.h"
+#include "archive/hidden.h"
 
 void sc_archive_suspect(struct sc_archive *archive, const struct sc_archive_item *item,
 			const struct sc_err *err)
@@ -42,7 +43,7 @@ int sc_archive_note_damaged(struct sc_archive *archive, const struct sc_archive_
 static int add_finding(const struct sc_archive_item *item, struct sc_damage *damage,
 		       struct sc_err *err)
 {
-	if (sc_damage_is_accepted(damage, item->first, item->last + 1))
+	if (sc_damage_tolerates(damage, SC_RETAIN_ARCHIVE, item->first, item->last + 1))
 		return 0;
 	return sc_ranges_add(&damage->found[SC_RETAIN_ARCHIVE], item->first, item->last + 1, err);
 }
@@ -81,6 +82,18 @@ int sc_archive_verify_item(struct sc_archive *archive, struct sc_archive_item it
 	return rc < 0 ? rc : SC_E_DATA;
 }
 
+static int note_intact(const struct sc_archive *archive, const struct sc_archive_item *item,
+		       struct sc_damage *damage, struct sc_err *err)
+{
+	for (size_t i = 0; i < archive->damaged.count; i++) {
+		const struct sc_archive_item *other = &archive->damaged.items[i];
+
+		if (other->first <= item->last && item->first <= other->last)
+			return sc_damage_note_copy(damage, item->first, item->last + 1, err);
+	}
+	return sc_damage_note_intact(damage, SC_RETAIN_ARCHIVE, item->first, item->last + 1, err);
+}
+
 /* As sc_archive_verify_at, but only if the object begins below END. */
 static int verify_below(struct sc_archive *archive, uint64_t offset, uint64_t end,
 			struct sc_damage *damage, uint64_t *ret_next, uint64_t *ret_bytes,
@@ -97,9 +110,10 @@ static int verify_below(struct sc_archive *archive, uint64_t offset, uint64_t en
 	*ret_bytes = item.bytes;
 	rc = sc_archive_verify_item(archive, item, err);
 	if (rc == 0 && damage)
-		return sc_ranges_remove(&damage->accepted, item.first, item.last + 1, err);
-	if (rc == SC_E_DATA || rc == SC_E_NOLOG ||
-	    (rc < 0 && sc_err_has_cause(err, SC_CAUSE_OFFLINE)))
+		return note_intact(archive, &item, damage, err);
+	if (rc == SC_E_DATA)
+		return sc_hidden_verify(archive, item, NULL, err);
+	if (rc == SC_E_NOLOG || (rc < 0 && sc_err_has_cause(err, SC_CAUSE_OFFLINE)))
 		rc = 0;
 	return rc;
 }
@@ -254,6 +268,45 @@ static int retire(struct sc_archive *archive, const struct sc_archive_item *item
 	return rc < 0 && rc != SC_E_DATA ? rc : next == removal.next;
 }
 
+/* Whether a row of the damaged ITEM was not given up, and is neither in the log nor in another object. */
+static bool has_new_loss(const struct sc_archive *archive, const struct sc_archive_item *item,
+			 const struct sc_damage *damage)
+{
+	const uint64_t end = MIN(item->last + 1, sc_settings_of(archive->log)->floor.offset);
+	uint64_t at = MAX(item->first, archive->epoch.floor);
+
+	while (at < end) {
+		uint64_t next = sc_archive_past(&archive->epoch,
+						sc_ranges_reach(&damage->accepted, at));
+		struct sc_archive_item other;
+
+		if (sc_archive_object_at(archive, next, &other) && other.first <= next)
+			next = other.last + 1;
+		if (next == at)
+			return true;
+		at = next;
+	}
+	return false;
+}
+
+/* 1 if the damage to ITEM was accepted; 0. The rows that were replaced do not stay given up with it. */
+static int tolerate(struct sc_archive *archive, const struct sc_archive_item *item,
+		    struct sc_damage *damage, struct sc_err *err)
+{
+	struct sc_ranges replaced = { .items = NULL };
+	int rc;
+
+	if (!sc_damage_tolerates(damage, SC_RETAIN_ARCHIVE, item->first, item->last + 1) ||
+	    has_new_loss(archive, item, damage))
+		return 0;
+	rc = sc_hidden_verify(archive, *item, &replaced, err);
+	for (size_t i = 0; rc == 0 && i < replaced.count; i++)
+		rc = sc_damage_note_copy(damage, replaced.items[i].first, replaced.items[i].next,
+					 err);
+	sc_ranges_done(&replaced);
+	return rc < 0 ? rc : 1;
+}
+
 static void tell_files(struct sc_archive *archive, const struct sc_archive_options *options)
 {
 	for (enum sc_archive_file file = 0; file < SC_FILES; file++) {
@@ -269,8 +322,9 @@ static void tell_files(struct sc_archive *archive, const struct sc_archive_optio
 }
 
 int sc_archive_settle_damage(struct sc_archive *archive, const struct sc_archive_options *options,
-			     struct sc_ranges *remaining, struct sc_err *err)
+			     struct sc_damage *damage, struct sc_err *err)
 {
+	struct sc_ranges *remaining = &damage->found[SC_RETAIN_ARCHIVE];
 	struct sc_archive_items *damaged = &archive->damaged;
 	size_t kept = 0;
 	int rc = 0;
@@ -278,14 +332,16 @@ int sc_archive_settle_damage(struct sc_archive *archive, const struct sc_archive
 	tell_files(archive, options);
 	for (size_t i = 0; i < damaged->count; i++) {
 		const struct sc_archive_item item = damaged->items[i];
-		int gone = rc < 0 ? 0 : retire(archive, &item, err);
+		int settled = rc < 0 ? 0 : retire(archive, &item, err);
 
-		if (gone == 1 && item.piece)
+		if (settled == 1 && item.piece)
 			sc_archive_tell(options, SC_ARCHIVE_REPAIRED, item.first, item.last, 0);
-		if (gone == 1 || sc_damage_is_accepted(options->damage, item.first, item.last + 1))
+		if (settled == 0 && rc == 0)
+			settled = tolerate(archive, &item, damage, err);
+		if (settled == 1)
 			continue;
 		damaged->items[kept++] = item;
-		rc = MIN(rc, gone);
+		rc = MIN(rc, settled);
 		if (sc_ranges_add(remaining, item.first, item.last + 1, NULL) < 0)
 			rc = sc_err_nomem(err, "cannot verify");
 	}

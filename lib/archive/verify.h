@@ -33,10 +33,10 @@ int sc_archive_relist(struct sc_archive *archive, struct sc_err *err);
 bool sc_archive_needs_seal(struct sc_archive *archive, bool ships);
 /*
  * After a push: deletes the damaged objects whose rows others have, and reports each repair as a
- * step. Adds the offsets of the rest to REMAINING, unless options->damage accepts them.
+ * step. Adds the offsets of the rest to those that DAMAGE has found, unless it accepts them.
  */
 int sc_archive_settle_damage(struct sc_archive *archive, const struct sc_archive_options *options,
-			     struct sc_ranges *remaining, struct sc_err *err);
+			     struct sc_damage *damage, struct sc_err *err);
 /* Adds the objects that the handle has found damaged, or newly missing, to DAMAGE, unless it accepts them. */
 int sc_archive_add_findings(const struct sc_archive *archive, struct sc_damage *damage,
 			    struct sc_err *err);

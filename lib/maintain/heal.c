@@ -104,7 +104,8 @@ static int repair(struct sc_round *r, uint64_t offset, uint64_t next, const stru
 	rc = repair_file(r, archive, offset, &failure);
 	if (rc == 0 && !sc_round_stopped(r)) {
 		note_repair(r, NULL, first, why->first ? why->last : next - 1);
-		return sc_ranges_remove(&damage->accepted, first, next, err) < 0 ? SC_E_NOMEM : 1;
+		rc = sc_damage_note_intact(damage, SC_RETAIN_LOCAL, first, next, err);
+		return rc < 0 ? rc : 1;
 	}
 	if (sc_damage_is_accepted(damage, first, next))
 		return 0;
@@ -113,6 +114,8 @@ static int repair(struct sc_round *r, uint64_t offset, uint64_t next, const stru
 		return rc == SC_E_DATA && !r->archive_err.code
 			       ? sc_ranges_add(&damage->accepted, first, next, err)
 			       : 0;
+	if (sc_damage_tolerates(damage, SC_RETAIN_LOCAL, first, next))
+		return 0;
 	if (sc_ranges_add(&damage->found[SC_RETAIN_LOCAL], first, next, err) < 0)
 		return SC_E_NOMEM;
 	/* The archive may have had the first of the unreadable rows. */
@@ -142,7 +145,7 @@ static int note_partial_repair(struct sc_round *r, struct sc_offsets rows, bool 
 			continue;
 		if (is_hole)
 			note_repair(r, NULL, at, next - 1);
-		rc = sc_ranges_remove(&damage->accepted, at, next, err);
+		rc = sc_damage_note_intact(damage, SC_RETAIN_LOCAL, at, next, err);
 		if (rc == 0 && is_hole)
 			rc = sc_ranges_remove(&damage->found[SC_RETAIN_LOCAL], at, next, err);
 	}
@@ -190,11 +193,10 @@ static int heal_file(struct sc_round *r, uint64_t offset, uint64_t *ret_next, ui
 	}
 	if (rc < 0)
 		*err = why;
-	/* A file was put back, so later damage to it is news. */
-	return rc == 1 ? sc_ranges_remove(&r->target->damage.accepted,
-					  MAX(offset, sc_settings_of(r->target->log)->floor.offset),
-					  *ret_next, err)
-		       : MIN(rc, 0);
+	if (rc != 1)
+		return rc;
+	offset = MAX(offset, sc_settings_of(r->target->log)->floor.offset);
+	return sc_damage_note_intact(&r->target->damage, SC_RETAIN_LOCAL, offset, *ret_next, err);
 }
 
 bool sc_heal_suspect(struct sc_round *r, const struct sc_err *err)
@@ -465,11 +467,11 @@ int sc_heal_settle_archive(struct sc_round *r, struct sc_archive *archive,
 	if (rc < 0)
 		return rc;
 	found->count = 0;
-	rc = sc_archive_settle_damage(archive, options, found, err);
+	rc = sc_archive_settle_damage(archive, options, damage, err);
 	if (rc < 0 || !found->count || !sc_round_accepts_loss(r))
 		return rc;
 	rc = accept(r, SC_RETAIN_ARCHIVE, err);
-	return rc < 0 ? rc : sc_archive_settle_damage(archive, options, found, err);
+	return rc < 0 ? rc : sc_archive_settle_damage(archive, options, damage, err);
 }
 
 /* The start of the advice for these unreadable rows. */

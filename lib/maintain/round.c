@@ -114,9 +114,9 @@ static void on_step(void *arg, const struct sc_seal_step *step)
 							       : "age";
 	/* Accepted damage extends to the end of a journal, but the rows in this segment were intact. */
 	if (step->act == SC_SEAL_SEALED)
-		r->short_of_memory |= sc_ranges_remove(&r->target->damage.accepted,
-						       step->segment->first,
-						       step->segment->last + 1, NULL) < 0;
+		r->short_of_memory |= sc_damage_note_intact(&r->target->damage, SC_RETAIN_LOCAL,
+							    step->segment->first,
+							    step->segment->last + 1, NULL) < 0;
 	sc_round_note(r, (struct sc_round_step){ .act = (int)step->act,
 						 .segment = *step->segment,
 						 .from = step->from,
@@ -163,6 +163,13 @@ static struct sc_seal_options seal_options(struct sc_round *r)
 	};
 }
 
+/* Whether the local damage that ERR describes was found or accepted before. */
+static bool is_recorded(const struct sc_damage *damage, const struct sc_err *err)
+{
+	return sc_ranges_overlap(&damage->found[SC_RETAIN_LOCAL], err->first, err->last + 1) ||
+	       sc_damage_tolerates(damage, SC_RETAIN_LOCAL, err->first, err->last + 1);
+}
+
 /* Runs STEP again after each repair of a file that it has found damaged. What cannot be repaired is
  * reported at the end of the round. */
 static int run_healing(struct sc_round *r,
@@ -179,12 +186,7 @@ static int run_healing(struct sc_round *r,
 		if (rc == 0 || !sc_heal_suspect(r, err))
 			return rc;
 		if (sc_heal_suspects(r, &why) != 1)
-			return sc_ranges_overlap(&r->target->damage.found[SC_RETAIN_LOCAL],
-						 err->first, err->last + 1) ||
-					       sc_damage_is_accepted(&r->target->damage, err->first,
-								     err->last + 1)
-				       ? 0
-				       : rc;
+			return is_recorded(&r->target->damage, err) ? 0 : rc;
 	}
 }
 

@@ -3,6 +3,7 @@
 # shellcheck disable=SC2154 # bats and damage.bash set the variables
 
 load ../lib/common
+load ../interop/s3mock
 load damage
 
 setup() { damage_setup; }
@@ -68,4 +69,94 @@ reads_across_gap() {
 		[[ $output == *"repaired the local copy of rows $first to "* ]]
 		sc-log check t
 	done
+}
+
+stays_accepted() {
+	for _ in 1 2; do
+		sc-seal t --scrub 0
+		run sc-catchup t # a reader reports the damage that it meets
+		sc-log check t
+	done
+}
+
+@test "a damaged segment stays accepted although the archive has some of its rows" {
+	three
+	sc-seal t -A A --compact
+	flip "$(segment t 1)"
+	flip "$(segment A/t 1001)"
+	sc-seal t -A A --scrub 0 --accept-loss
+	stays_accepted
+	sc-log backup t copy
+	flip "$(segment A/t 2001)"
+	run -65 sc-seal t --scrub 0
+	fails_check damage
+}
+
+# partly_replaced HARM...: row 1 is given up, and its damaged object hides an intact one with rows 2 and 3.
+partly_replaced() {
+	add 1 3
+	add 4 6
+	sc-log trim t --before 2
+	rm "$(segment t 1)"
+	sc-seal t -A "$archive"
+	"$@" "$(segment "$objects" 1)"
+	sc-seal t --scrub 0 --accept-loss
+	replacement=$(segment "$objects" 2)
+}
+
+@test "the replaced part of a given-up object is repaired, and allows a trim" {
+	partly_replaced flip
+	stays_accepted
+	flip "$replacement"
+	run -79 sc-log trim t --before 4
+	sc-seal t -A A
+	sc-log trim t --before 4
+	equal "$(sc-catchup t --from 2 --payload)" "$(seq 2 6)"
+	stays_accepted
+}
+
+@test "the loss of that part is reported after retention has relied on it" {
+	use_s3
+	partly_replaced truncate -s 100
+	sc-seal t -A "$archive" --keep-rows 1
+	equal "$(sc-log read t --payload)" "$(seq 4 6)"
+	cp -p "$replacement" intact
+	for harm in flip rm; do
+		$harm "$replacement"
+		run -65 sc-seal t --scrub 0
+		fails_check damage
+		cp -p intact "$replacement"
+		stays_accepted
+	done
+}
+
+@test "a move and a restore keep that part" {
+	partly_replaced truncate -s 100
+	sc-log trim t --before 4
+	mkdir B
+	sc-seal t -A B --move-archive
+	rm -r A t
+	sc-log restore t --archive B --partial
+	equal "$(sc-catchup t --from 2 --payload)" "$(seq 2 6)"
+	stays_accepted
+}
+
+@test "shipping after a missing piece keeps the next one if the log has only a part of it" {
+	wide() { printf '"%05000d"\n' "$@" >input; } # each commit fills a journal
+	sc-log create t --journal-size 4K
+	add 1 1
+	cp -a t twin
+	wide 2 && sc-log append -q t <input
+	wide 3 4 && sc-log append -q t <input
+	sc-seal t -A A --ship
+	rm -r t
+	mv twin t
+	for row in 2 3 4 5; do
+		wide "$row" && sc-log append -q t <input
+	done
+	sc-log trim t --before 4
+	rm A/t/journal/*02-*
+	sc-seal t -A A --ship
+	wide 3 4
+	sc-catchup A/t --from 3 --to 4 --payload | cmp - input
 }

@@ -72,6 +72,8 @@ static int copy_log(struct sc_log *log, const char *path, uint64_t next, const c
 	int rc = sc_damage_read(log, &damage, err);
 
 	if (rc == 0)
+		rc = sc_ranges_add_all(&damage.accepted, &damage.rest[SC_RETAIN_LOCAL], err);
+	if (rc == 0)
 		rc = sc_build_copy(log, &damage.accepted, path, next, command, amend, err);
 	sc_damage_done(&damage);
 	return rc;

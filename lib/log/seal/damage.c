@@ -16,11 +16,14 @@
 #define HINT_NUMBERS ((size_t)2 * SC_RETAIN_TIERS)
 
 static const char *const found_names[SC_RETAIN_TIERS] = { "local", "archive" };
+static const char *const rest_names[SC_RETAIN_TIERS] = { "local_rest", "archive_rest" };
 
 void sc_damage_done(struct sc_damage *damage)
 {
-	for (int tier = 0; tier < SC_RETAIN_TIERS; tier++)
+	for (int tier = 0; tier < SC_RETAIN_TIERS; tier++) {
 		sc_ranges_done(&damage->found[tier]);
+		sc_ranges_done(&damage->rest[tier]);
+	}
 	sc_ranges_done(&damage->accepted);
 	damage->hash = 0;
 }
@@ -28,6 +31,63 @@ void sc_damage_done(struct sc_damage *damage)
 bool sc_damage_is_accepted(const struct sc_damage *damage, uint64_t first, uint64_t next)
 {
 	return sc_ranges_reach(&damage->accepted, first) >= next;
+}
+
+bool sc_damage_tolerates(const struct sc_damage *damage, int tier, uint64_t first, uint64_t next)
+{
+	/* An object without a given-up row is the copy of the rest, not the damaged one. */
+	if (tier == SC_RETAIN_ARCHIVE && !sc_ranges_overlap(&damage->accepted, first, next))
+		return false;
+	while (first < next) {
+		const uint64_t reach = MAX(sc_ranges_reach(&damage->accepted, first),
+					   sc_ranges_reach(&damage->rest[tier], first));
+
+		if (reach == first)
+			return false;
+		first = reach;
+	}
+	return true;
+}
+
+/* Keeps the ranges of REST that touch given-up rows. Any other belongs to a file that can be repaired. */
+static void prune_rest(const struct sc_damage *damage, struct sc_ranges *rest)
+{
+	size_t kept = 0;
+
+	for (size_t i = 0; i < rest->count; i++) {
+		const struct sc_offsets rows = rest->items[i];
+
+		if (sc_ranges_overlap(&damage->accepted, rows.first - 1, rows.next + 1))
+			rest->items[kept++] = rows;
+	}
+	rest->count = kept;
+}
+
+int sc_damage_note_copy(struct sc_damage *damage, uint64_t first, uint64_t next, struct sc_err *err)
+{
+	struct sc_ranges copied = { .items = NULL };
+	int rc = sc_ranges_add_all(&copied, &damage->accepted, err);
+
+	sc_ranges_clip(&copied, first, next);
+	if (rc == 0)
+		rc = sc_ranges_remove(&damage->accepted, first, next, err);
+	for (int tier = 0; rc == 0 && tier < SC_RETAIN_TIERS; tier++) {
+		rc = sc_ranges_add_all(&damage->rest[tier], &copied, err);
+		prune_rest(damage, &damage->rest[tier]);
+	}
+	sc_ranges_done(&copied);
+	return rc;
+}
+
+int sc_damage_note_intact(struct sc_damage *damage, int tier, uint64_t first, uint64_t next,
+			  struct sc_err *err)
+{
+	int rc = sc_damage_note_copy(damage, first, next, err);
+
+	if (rc == 0)
+		rc = sc_ranges_remove(&damage->rest[tier], first, next, err);
+	prune_rest(damage, &damage->rest[tier]);
+	return rc;
 }
 
 static void read_hints(const struct sc_log *log, struct sc_offsets ret_hints[SC_RETAIN_TIERS])
@@ -49,20 +109,6 @@ static void write_hints(const struct sc_log *log, const struct sc_offsets hints[
 	sc_stored_write_numbers(log, HINTS, sc_log_stream_id(log), numbers, HINT_NUMBERS);
 }
 
-void sc_damage_hint(const struct sc_log *log, int tier, uint64_t first, uint64_t next)
-{
-	struct sc_offsets hints[SC_RETAIN_TIERS], *hint = &hints[tier];
-
-	if (!first || first >= next || sc_log_check_owner(log, NULL) < 0)
-		return;
-	read_hints(log, hints);
-	if (hint->first && hint->first <= first && next <= hint->next)
-		return;
-	hint->first = hint->first ? MIN(hint->first, first) : first;
-	hint->next = MAX(hint->next, next);
-	write_hints(log, hints);
-}
-
 static int parse(struct sc_span text, struct sc_damage *damage, struct sc_err *err)
 {
 	struct sc_json root;
@@ -70,8 +116,11 @@ static int parse(struct sc_span text, struct sc_damage *damage, struct sc_err *e
 
 	if (sc_json_scan(text, &root, NULL) < 0)
 		return SC_E_DATA;
-	for (int tier = 0; rc == 0 && tier < SC_RETAIN_TIERS; tier++)
+	for (int tier = 0; rc == 0 && tier < SC_RETAIN_TIERS; tier++) {
 		rc = sc_ranges_parse(&damage->found[tier], &root, found_names[tier], err);
+		if (rc == 0)
+			rc = sc_ranges_parse(&damage->rest[tier], &root, rest_names[tier], err);
+	}
 	return rc < 0 ? rc : sc_ranges_parse(&damage->accepted, &root, "accepted", err);
 }
 
@@ -94,6 +143,32 @@ static int read_record(const struct sc_log *log, struct sc_damage *damage, struc
 	return rc;
 }
 
+static bool is_tolerated(const struct sc_log *log, int tier, uint64_t first, uint64_t next)
+{
+	struct sc_damage damage = { .hash = 0 };
+	const bool tolerated = read_record(log, &damage, NULL) == 0 &&
+			       sc_damage_tolerates(&damage, tier, first, next);
+
+	sc_damage_done(&damage);
+	return tolerated;
+}
+
+void sc_damage_hint(const struct sc_log *log, int tier, uint64_t first, uint64_t next)
+{
+	struct sc_offsets hints[SC_RETAIN_TIERS], *hint = &hints[tier];
+
+	if (!first || first >= next || sc_log_check_owner(log, NULL) < 0)
+		return;
+	read_hints(log, hints);
+	if (hint->first && hint->first <= first && next <= hint->next)
+		return;
+	if (is_tolerated(log, tier, first, next)) /* it would absorb later hints */
+		return;
+	hint->first = hint->first ? MIN(hint->first, first) : first;
+	hint->next = MAX(hint->next, next);
+	write_hints(log, hints);
+}
+
 int sc_damage_read(const struct sc_log *log, struct sc_damage *damage, struct sc_err *err)
 {
 	int rc;
@@ -104,8 +179,8 @@ int sc_damage_read(const struct sc_log *log, struct sc_damage *damage, struct sc
 	for (int tier = 0; rc == 0 && tier < SC_RETAIN_TIERS; tier++) {
 		const struct sc_offsets *hint = &damage->hints[tier];
 
-		/* A reader may have met damage that is accepted. */
-		if (!sc_damage_is_accepted(damage, hint->first, hint->next))
+		/* The damage may have been accepted since. */
+		if (!sc_damage_tolerates(damage, tier, hint->first, hint->next))
 			rc = sc_ranges_add(&damage->found[tier], hint->first, hint->next, err);
 	}
 	return rc;
@@ -125,6 +200,9 @@ static int format(const struct sc_log *log, const struct sc_damage *damage, stru
 	for (int tier = 0; tier < SC_RETAIN_TIERS; tier++)
 		sc_ranges_put(&damage->found[tier], &w, found_names[tier]);
 	sc_ranges_put(&damage->accepted, &w, "accepted");
+	for (int tier = 0; tier < SC_RETAIN_TIERS; tier++)
+		if (damage->rest[tier].count)
+			sc_ranges_put(&damage->rest[tier], &w, rest_names[tier]);
 	sc_meta_put_checksum(&w, text);
 	return sc_jsonw_finish_line(&w);
 }

@@ -24,6 +24,7 @@
 struct sc_damage {
 	struct sc_ranges found[SC_RETAIN_TIERS];  /* offsets of files to verify, hints included */
 	struct sc_ranges accepted;                /* by --accept-loss, in both tiers */
+	struct sc_ranges rest[SC_RETAIN_TIERS];   /* other rows of those files, which have a copy */
 	struct sc_offsets hints[SC_RETAIN_TIERS]; /* as they were read */
 	uint64_t hash;                            /* of the record as it was read; 0: there was none */
 };
@@ -35,7 +36,14 @@ int sc_damage_write(const struct sc_log *log, struct sc_damage *damage, struct s
 /* Adds what DAMAGE has found to the record, and removes nothing from it. */
 int sc_damage_add(const struct sc_log *log, struct sc_damage *damage, struct sc_err *err);
 void sc_damage_done(struct sc_damage *damage);
+/* Whether all these rows were given up. */
 bool sc_damage_is_accepted(const struct sc_damage *damage, uint64_t first, uint64_t next);
+/* Whether damage to these offsets of TIER was accepted. Some of the rows may have another copy. */
+bool sc_damage_tolerates(const struct sc_damage *damage, int tier, uint64_t first, uint64_t next);
+/* These rows have an intact copy, so they are not given up. The files that lack others stay tolerated. */
+int sc_damage_note_copy(struct sc_damage *damage, uint64_t first, uint64_t next, struct sc_err *err);
+/* The same if that copy is their only file in TIER. Later damage there is reported. */
+int sc_damage_note_intact(struct sc_damage *damage, int tier, uint64_t first, uint64_t next, struct sc_err *err);
 /* Asks sc-seal to verify these offsets. Does nothing without write permission. */
 void sc_damage_hint(const struct sc_log *log, int tier, uint64_t first, uint64_t next);
 /* The same for the first rows of the journals that cannot be read, if any. */
