@@ -207,7 +207,7 @@ def audit_check(world: World, log: Log) -> None:
     failed = failed and failed - ({"clock"} if log.clock.in_doubt else set()) - ({"capture"} if world.capture_failed else set())
     failed = failed and failed - ({"maintenance"} if log.failed_jobs else set())
     failed = failed and failed - ({"damage", "lost"} if "repairing" in log.failed_jobs else set())
-    failed = failed and failed - ({"damage"} if findings.awaits_verification(world, log, report) else set())
+    failed = failed and failed - findings.awaits_verification(world, log, report)
     observes = log.store and archive.owner != local.owner
     doubts = found.all - ({"taken_over", "ahead"} if observes else set())
     doubts = doubts or any(peer.failed for peer in world.peers(log)) or world.shell.latest_clock > world.shell.now

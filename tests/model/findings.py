@@ -43,11 +43,18 @@ def audit_remembered(world: World, log: Log, message: str, failed: bool) -> None
         world.fault("forgotten", f"sc-log check {log.path} says '{message}', but the rows {spans(rows)} are still damaged")
 
 
-def awaits_verification(world: World, log: Log, report: dict) -> bool:
-    """The check reads no rows, so only the log's own sc-seal finds out that somebody else has repaired an object."""
-    if "damage" in report.get("failed", []):
+def awaits_verification(world: World, log: Log, report: dict) -> set[str]:
+    """The problems that last until the log's own sc-seal finds out that somebody else has repaired an object."""
+    if {"damage", "lost"} & set(report.get("failed", [])):
         log.suspects |= world.archive(log.archive).unreadable
-    return bool(log.suspects & named_rows(log, report.get("message", ""), "archived object with "))
+    message, problems = report.get("message", ""), set()
+    if log.suspects & named_rows(log, message, "archived object with "):
+        problems.add("damage")
+    recorded = files.load(f"{log.path}/archive.json").get("lost", [])
+    saw_loss = any(first <= row.offset < end for row in log.suspects for first, end in recorded)
+    if saw_loss and "the archive has lost rows" in message and not causes.owns_archive(world, log):
+        problems |= {"archive", "lost"}
+    return problems
 
 
 def audit_named(world: World, log: Log, stopped: Result) -> None:
