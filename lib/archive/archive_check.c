@@ -104,10 +104,18 @@ static int refuse_lost(const struct sc_archive *archive, uint64_t first, uint64_
 		   (unsigned long long)first, (unsigned long long)last,
 		   more ? " and later ones" : "");
 	sc_err_on(err, "archive", archive->url);
-	sc_err_next(err, "restore the objects, %sor run sc-seal once with --accept-loss",
-		    sc_log_store(archive->log)
-			    ? "run sc-seal --force --take-over on a new replica, "
-			    : "");
+	if (sc_archive_observes(archive))
+		sc_err_next(err,
+			    "restore the objects, or run sc-seal --scrub 0 on the archive's owner, "
+			    "on %s; "
+			    "if no copy owns it any more, run sc-seal here with --archive and "
+			    "--take-over",
+			    archive->epoch.host);
+	else
+		sc_err_next(err, "restore the objects, %sor run sc-seal once with --accept-loss",
+			    sc_log_store(archive->log)
+				    ? "run sc-seal --force --take-over on a new replica, "
+				    : "");
 	sc_err_cause(err, SC_CAUSE_LOST);
 	sc_err_range(err, first, last);
 	return SC_E_DATA;

@@ -446,6 +446,35 @@ static bool find_fork_by_time(struct sc_archive *archive, struct sc_fork *ret_fo
 	return true;
 }
 
+/* True if ARCHIVE ends before a replica begins, with more rows than the replica counts up to there. */
+static bool find_fork_by_count(struct sc_archive *archive, struct sc_fork *ret_fork)
+{
+	struct sc_archive_state kept;
+	struct sc_log_state log;
+	struct sc_err ignored;
+	uint64_t rows;
+
+	sc_archive_state(archive, &kept);
+	if (!sc_log_store(archive->log) || kept.last_offset < archive->record.end ||
+	    !ends_before_log(archive))
+		return false;
+	if (sc_log_state(archive->log, &log, &ignored) < 0 ||
+	    sc_archive_count_rows(archive, &rows, &ignored) < 0)
+		return false;
+	if (rows <= log.rows_before || !ends_before_log(archive)) /* counting may list it again */
+		return false;
+	*ret_fork = (struct sc_fork){ .offset = kept.last_offset + 1 -
+						MIN(rows - log.rows_before, kept.last_offset),
+				      .is_foreign = true };
+	return true;
+}
+
+/* For a replica that has no row in common with ARCHIVE. */
+static bool find_fork_below_log(struct sc_archive *archive, struct sc_fork *ret_fork)
+{
+	return find_fork_by_time(archive, ret_fork) || find_fork_by_count(archive, ret_fork);
+}
+
 /*
  * Below which offset the archive's rows may replace damaged ones of the log. If those just before FORK are
  * unreadable, the histories may have parted among them, so only the rows that the log records count.
@@ -465,7 +494,7 @@ int sc_holdings_find_fork(struct sc_archive *archive, bool distrust, struct sc_f
 {
 	int rc = 0;
 
-	if (!find_fork_by_time(archive, ret_fork))
+	if (!find_fork_below_log(archive, ret_fork))
 		rc = sc_holdings_compare(archive, distrust, ret_fork, err);
 	for (int i = 0; i < ATTEMPTS && (rc == SC_E_NOLOG || rc == SC_E_REFUSED || rc == SC_E_BUSY);
 	     i++) {
@@ -653,7 +682,7 @@ static int audit_unvisited(struct sc_log *log, const struct sc_archive_record *r
 				 SC_ARCHIVE_DRY | SC_ARCHIVE_OBSERVE, &archive, &ignored) < 0)
 		return 0;
 	if (!strcmp(archive->epoch.stream_id, archive->stream_id)) {
-		if (find_fork_by_time(archive, &fork))
+		if (find_fork_below_log(archive, &fork))
 			rc = sc_holdings_refuse_fork(archive, &fork, err);
 		else
 			rc = check_complete(archive, err);

@@ -253,6 +253,12 @@ int sc_archive_losses_record(struct sc_archive *archive, enum sc_loss_state stat
 	return rc;
 }
 
+bool sc_archive_lacks_last_copy(const struct sc_archive *archive)
+{
+	return archive->unseen.count &&
+	       archive->unseen.items[0].first < sc_settings_of(archive->log)->floor.offset;
+}
+
 /* 1 if rows were appended at the offsets from FIRST to the archive's next object; 0. */
 static int lacks_rows(struct sc_archive *archive, uint64_t first, struct sc_err *err)
 {

@@ -27,6 +27,8 @@ int sc_archive_losses_learn(struct sc_archive *archive, struct sc_err *err);
 int sc_archive_losses_revisit(struct sc_archive *archive, struct sc_damage *damage, struct sc_err *err);
 /* Records the rows that the archive's list names, and that neither an object nor the log has. */
 int sc_archive_losses_record(struct sc_archive *archive, enum sc_loss_state state, struct sc_err *err);
+/* Whether such rows precede the log's first. */
+bool sc_archive_lacks_last_copy(const struct sc_archive *archive);
 /* Records each hole that the archive's list does not name. It reads two objects for every offset gap. */
 int sc_archive_losses_survey(struct sc_archive *archive, enum sc_loss_state state, struct sc_err *err);
 /* 1 if an object was put back before the archive's first, where a routine listing does not look; 0. */

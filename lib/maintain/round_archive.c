@@ -488,6 +488,9 @@ static int sync_observed(struct sc_round *r, const struct sc_archive_options *op
 	(void)sc_round_record_damage(r, archive);
 	if (rc == 0)
 		rc = sc_heal_settle_archive(r, archive, options, err);
+	/* Routine runs leave a missing object to the owner. */
+	if (rc == 0 && r->o->scrub_ms == 0 && sc_archive_lacks_last_copy(archive))
+		sc_archive_report_losses(archive, false, options, &r->loss);
 	if (rc == 0)
 		sc_archive_status_save(archive);
 	return rc;

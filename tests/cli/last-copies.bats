@@ -116,3 +116,35 @@ begins_after_damage() { # OPTION...
 		sc-catchup "$harm/t" --payload | cmp - <(seq 2001 3001)
 	done
 }
+
+@test "a full scrub reports a missing last copy on a replica that does not own the archive" {
+	three_replicated
+	rm "$(segment A/t 1001)" t/archive.json
+	sc-seal t --archive A
+	run -65 --separate-stderr sc-seal t --archive A --scrub 0 --json
+	reported '.why == "lost" and .first == 1001 and .last == 2000 and (.next | test("--take-over"))'
+	run -65 --separate-stderr sc-seal t --archive A --take-over --json
+	reported '.next | test("--accept-loss")'
+	sc-seal t --archive A --accept-loss
+	sc-seal t --archive A --scrub 0
+}
+
+@test "a new replica refuses an archive with more rows than precede its own" {
+	three_replicated
+	mkdir second old
+	mv behind old/t
+	sc-log detach old/t
+	sc-log trim -q old/t --drop-unarchived --before $((1001 + 2 ** 20))
+	sc-log attach old/t --store "file://$PWD/second"
+	echo 1 | sc-log append -q old/t --store "file://$PWD/second"
+	sc-seal t --archive A --keep-archive 1B
+	sc-log replicate --once new/t --store "file://$PWD/second"
+	run -65 --separate-stderr sc-catchup new/t --to 3000 --json
+	reported '.why == "diverged" and .first == 1001'
+	run -2 sc-log check new/t
+	[[ $output == *'differs from this log'* ]]
+	run -65 --separate-stderr sc-seal new/t --archive A --take-over --json
+	mkdir NEW
+	follow sc-seal
+	has_rows new/t 1
+}

@@ -393,6 +393,8 @@ def is_unrelated(second: Refusal, first: Refusal) -> bool:
     added = second.command.options.keys() - first.command.options.keys()
     if why == "archive_missing" and "--move-archive" in added:
         return True
+    if why == "diverged" and "--move-archive" in added and first.archive and os.path.dirname(first.archive) != first.places[0]:
+        return True  # the refused command did not look at the recorded archive, which is the source of a move
     if second.command.name == "sc-seal" and why in ("outdated_limits", "unarchived"):
         return second.kind != first.kind  # it has done what was advised, and only the retention after that is refused
     if "follow its advice" in first.result.error.get("next", ""):
@@ -407,7 +409,7 @@ def is_unrelated(second: Refusal, first: Refusal) -> bool:
         return True  # the restored log is retired, and only the operator can decide to revive it
     if why == "diverged" and first.kind[1] == "archive_other" and "--take-over" in added:
         return True  # the rows of an archive of another epoch are first compared by the takeover
-    if why == "damaged" and is_referred_to_owner(first) and not is_referred_to_owner(second):
+    if why in ("damaged", "lost") and is_referred_to_owner(first) and not is_referred_to_owner(second):
         return True  # only the owner finds out that no copy is left, and it has advice of its own
     if why == "ahead" and first.log and first.log.store and added & {"--move-archive", "--take-over"}:
         return True

@@ -40,8 +40,10 @@ class Repairs:
         runs = (set(run) for is_damaged, run in itertools.groupby(self.log.history, damaged.__contains__) if is_damaged)
         return set().union(*filter(copies.issuperset, runs))
 
-    def has_used_archive(self) -> bool:
-        """Other runs only seal, and leave a missing object to sc-log check."""
+    def reports_missing_objects(self) -> bool:
+        """Other runs only seal or observe, and leave those to sc-log check and to the owner."""
+        if not self.owner:
+            return self.command.options.get("--scrub") == "0"
         has_deleted = self.world.local(self.log).floor > self.floor and not self.command.has("--drop-unarchived")
         return has_deleted or self.command.has("--archive", "--scrub")
 
@@ -65,7 +67,7 @@ class Repairs:
             self.fault("silent", f"did not report that it repaired the rows {spans(repaired)}")
 
         lost = causes.lost_rows(world, log)
-        recalled = log.reported - (set() if self.has_used_archive() else archive.absent - in_log)
+        recalled = log.reported - (set() if self.reports_missing_objects() else archive.absent - in_log)
         if result.status == 0 and (found := lost & (self.seen_in_log - log.reindexed | self.seen_in_archive | recalled)):
             self.fault("accepted", f"succeeded, although the rows {spans(found)} have no intact copy")
         if result.refused and result.error.get("why") in ("damaged", "lost") and lost:
