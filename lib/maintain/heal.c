@@ -95,6 +95,8 @@ static int repair(struct sc_round *r, uint64_t offset, uint64_t next, const stru
 {
 	struct sc_damage *damage = &r->target->damage;
 	uint64_t first = why->first ? why->first : offset;
+	uint64_t last = why->first ? why->last : next - 1;
+	struct sc_log_state state;
 	struct sc_archive *archive = NULL;
 	struct sc_err failure;
 	int rc;
@@ -102,8 +104,12 @@ static int repair(struct sc_round *r, uint64_t offset, uint64_t next, const stru
 	/* The archive step reports a failure to open it. */
 	(void)sc_round_open_archive(r, &archive, &failure);
 	rc = repair_file(r, archive, offset, &failure);
+	if (rc == 1 && (rc = sc_log_state(r->target->log, &state, &failure)) == 0) {
+		next = state.sealed_next; /* the journal after the hole was repaired too */
+		last = next - 1;
+	}
 	if (rc == 0 && !sc_round_stopped(r)) {
-		note_repair(r, NULL, first, why->first ? why->last : next - 1);
+		note_repair(r, NULL, first, last);
 		rc = sc_damage_note_intact(damage, SC_RETAIN_LOCAL, first, next, err);
 		return rc < 0 ? rc : 1;
 	}

@@ -226,7 +226,8 @@ spares_intact_rows() {
 		sc-log read gap >rows
 		truncate -s 0 gap/journal/*"$offset.journal"
 		run sc-log "$step" gap
-		sc-seal gap --scrub 0 --archive gaps
+		run -0 sc-seal gap --scrub 0 --archive gaps
+		[[ $output == *'repaired the local copy'*" to $((offset + 2)),"* ]]
 		sc-log reindex gap
 		sc-log read gap | cmp - rows
 		sc-log verify gap

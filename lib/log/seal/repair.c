@@ -342,6 +342,10 @@ int sc_repair_file(struct sc_seal *seal, uint64_t offset, const struct sc_repair
 		struct sc_err why;
 		const int joint = repair_hole_with_journal(seal, &t, options, &why);
 
+		if (joint == 1) {
+			rc = sc_seal_sweep(seal, err);
+			return rc < 0 ? rc : 1;
+		}
 		if (joint < 0 && err)
 			*err = why;
 		rc = joint ? joint : rc;

@@ -45,6 +45,7 @@ int sc_repair_verify(struct sc_log *log, uint64_t offset, uint64_t *ret_next, ui
  * Replaces that file, unless it is intact, with segments of its intact rows and those of SOURCE,
  * which may be NULL. For a journal, this also seals the ones before it.
  * 0: done, or stopped by options->progress. SC_E_DATA with first and last: rows that neither has.
+ * 1: done, for a hole and the journal after it, so the repaired rows extend to the end of the segments.
  */
 int sc_repair_file(struct sc_seal *seal, uint64_t offset, const struct sc_repair_source *source,
 		   const struct sc_seal_options *options, struct sc_err *err);
