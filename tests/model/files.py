@@ -218,6 +218,9 @@ class ArchiveFiles(Files):
         listed = [entry for name in lists for entry in load(name).get("segments", [])]
         present = {tuple(map(int, re.findall(r"\d{20}", name))) for name in self.segments}  # perhaps of another timeline
         listed = [entry for entry in listed if tuple(entry[:2]) not in present]
+        # A takeover disowns the missing segments at the end that it cannot compare, and its log archives its own rows there.
+        disowned = [burned[3] for burned in epoch.get("burned", []) if burned[0] > load(f"{path}/list.json").get("epoch", 0)]
+        listed = [entry for entry in listed if all(entry[1] < start for start in disowned)]
         deleted = set().union(*(DELETED.get((self.stream, *entry[:2]), ()) for entry in listed))
         self.absent = {row for row in deleted - self.rows if row.offset >= self.floor}  # deleted, and still listed
         self.unreadable = self.broken | self.absent
