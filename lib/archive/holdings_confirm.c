@@ -387,7 +387,10 @@ static void advise_incomplete(const struct sc_archive *archive, struct sc_err *e
 	const bool is_copy = sc_archive_observes(archive) && !sc_log_store(archive->log);
 	char directory[SC_ARCHIVE_URL_SIZE];
 
-	if (is_copy || !strcmp(archive->epoch.owner, archive->record.owner))
+	if (is_copy && archive->record.url[0]) /* with --archive, it would ask to own it */
+		sc_err_next(err, "%s, run: sc-seal %s --accept-loss", lead,
+			    SC_WORD(sc_log_path(archive->log)));
+	else if (is_copy || !strcmp(archive->epoch.owner, archive->record.owner))
 		sc_err_next(err, "%s, run: sc-seal %s --archive %s --accept-loss", lead,
 			    SC_WORD(sc_log_path(archive->log)), location_of(archive, directory));
 	else

@@ -416,3 +416,20 @@ has_new_row_after() { # ROWS
 	[[ $(count ar/t) == 200 ]]
 	sc-log check t
 }
+
+@test "a backup can accept that its archive is an older copy, and does not change it" {
+	rounds old 1
+	cp -a ar older
+	rounds old 2
+	add 201 205
+	mkdir b
+	sc-log trim t --before 201
+	sc-log backup t b/t
+	rm -r ar
+	mv older ar
+	before=$(files ar)
+	refuses 65 archive_older sc-log trim b/t --before 203
+	follow_advice
+	refuses 79 unarchived sc-log trim b/t --before 203
+	[[ $(files ar) == "$before" ]]
+}
