@@ -335,6 +335,20 @@ static int accept(struct sc_round *r, int tier, struct sc_err *err)
 	return rc;
 }
 
+/* A segment is repaired whole or not at all. Once reindex has made it a hole, a part of it can be. */
+static int fill_holes(struct sc_round *r, struct sc_err *err)
+{
+	struct sc_hole *holes = NULL;
+	size_t count = 0;
+	uint64_t next, bytes;
+	int rc = sc_hole_list(r->target->log, &holes, &count, err);
+
+	for (size_t i = 0; rc >= 0 && i < count; i++)
+		rc = heal_file(r, holes[i].first, &next, &bytes, err);
+	free(holes);
+	return MIN(rc, 0);
+}
+
 /* Rows are given up only if the archive was asked for them. */
 static int accept_local(struct sc_round *r, struct sc_err *err)
 {
@@ -343,7 +357,9 @@ static int accept_local(struct sc_round *r, struct sc_err *err)
 	if (!r->target->damage.found[SC_RETAIN_LOCAL].count || r->archive_err.code)
 		return 0;
 	rc = sc_log_reindex(r->target->path, err); /* so that sealing and retention pass them */
-	return rc < 0 ? rc : accept(r, SC_RETAIN_LOCAL, err);
+	if (rc >= 0)
+		rc = accept(r, SC_RETAIN_LOCAL, err);
+	return rc < 0 || r->no_archive ? rc : fill_holes(r, err);
 }
 
 int sc_heal_log(struct sc_round *r, struct sc_err *err)

@@ -148,3 +148,15 @@ begins_after_damage() { # OPTION...
 	follow sc-seal
 	has_rows new/t 1
 }
+
+@test "--accept-loss fetches the shipped part of a missing segment" {
+	seq 10 | sc-log append -q --create t
+	sc-seal t --archive A --ship
+	seq 11 20 | sc-log append -q t
+	sc-seal t --archive A --ship
+	sc-seal t --force
+	rm t/sealed/* A/t/journal/*01-*
+	sc-seal t --accept-loss
+	sc-log read t --from 11 --payload | cmp - <(seq 11 20)
+	sc-log info t --json | jq -e '[.losses[] | .first, .last] == [1, 10]'
+}

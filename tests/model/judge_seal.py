@@ -290,6 +290,8 @@ class Seal(Deleting, commands=("sc-seal",)):
         usable = archive.stream == log.stream and not self.found.binding & FOREIGN - self.harmless() and not result.refused
         if moved and self.command.has("--new-archive") or accepts and (ours or usable or not self.path):
             self.give_up({row for row in log.history if row not in local.rows and row not in archive.rows}, result)
+        if accepts and result.status == 0 and local.damaged:
+            log.found_in_log -= self.damaged  # the file is given up as a whole, even if the archive has some of its rows
         if moved:
             archiving.confirmed = set()
         if ours and log.archive == self.path and not result.killed:
