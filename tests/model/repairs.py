@@ -27,6 +27,7 @@ class Repairs:
         scrubs, looks = command.options.get("--scrub") == "0", not command.has("--watch")
         evident = archive.absent.union(*(rows for name, rows in archive.damaged.items() if archive.is_truncated(name)))
         evident -= set() if command.has("--check-archive") else archive.unwatched
+        evident -= archive.hidden
         self.seen_in_log = self.in_log if scrubs else self.in_log - log.flipped if looks else set()
         self.seen_in_archive = self.in_archive if scrubs else self.in_archive & evident if looks else set()
         if not self.owner or not (scrubs or command.has("--archive")):
