@@ -570,6 +570,14 @@ static int chain_at_start(struct sc_archive_reader *r, uint64_t first, struct sc
 	return look_again(r, &gap, &r->gone_ship, err);
 }
 
+static bool continues_chain(const struct sc_archive_reader *r, const struct sc_block *block)
+{
+	if (!r->chained || sc_hash_same(&block->prev, &r->chain))
+		return true;
+	return follows_skip(r, block->first) ||
+	       sc_blocks_restarts_at(r->archive->stream_id, block, r->offset);
+}
+
 /* The next rows of the blocks in hand into r->rest. 1; 0: these are read to their end. */
 static int next_block(struct sc_archive_reader *r, struct sc_err *err)
 {
@@ -584,8 +592,7 @@ static int next_block(struct sc_archive_reader *r, struct sc_err *err)
 				return rc;
 		}
 		if (!r->joined)
-			r->joined = !r->chained || sc_hash_same(&block.prev, &r->chain) ||
-				    follows_skip(r, block.first);
+			r->joined = continues_chain(r, &block);
 		if (!r->joined && block.last >= r->offset && block.rows)
 			return missing(r, r->offset - 1, block.first, err);
 		if (r->joined) {

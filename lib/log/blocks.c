@@ -154,6 +154,13 @@ static int compare_segment(struct sc_log *log, uint64_t last, const struct sc_ha
 	return rc;
 }
 
+bool sc_blocks_restarts_at(const char *stream_id, const struct sc_block *block, uint64_t next)
+{
+	const struct sc_hash genesis = sc_block_genesis(stream_id);
+
+	return !block->rows && block->first == next && sc_hash_same(&block->prev, &genesis);
+}
+
 bool sc_blocks_chain_restarts(const struct sc_log *log, uint64_t rows_before,
 			      const struct sc_hash *prev)
 {

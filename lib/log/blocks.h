@@ -43,5 +43,7 @@ int sc_blocks_compare(struct sc_log *log, uint64_t last, const struct sc_hash *h
 bool sc_blocks_breaks_after(struct sc_log *log, uint64_t last, const struct sc_hash *hash);
 /* Whether PREV, the hash before a file with ROWS_BEFORE earlier rows, only stands in for one that was lost. */
 bool sc_blocks_chain_restarts(const struct sc_log *log, uint64_t rows_before, const struct sc_hash *prev);
+/* Whether BLOCK is an anchor with such a hash, and begins exactly at NEXT, so that no row is missing before it. */
+bool sc_blocks_restarts_at(const char *stream_id, const struct sc_block *block, uint64_t next);
 
 #endif

@@ -512,6 +512,9 @@ static int accept_damage(struct scan *s, bool has_checkpoint)
 			       journal_size(s->log, s->r->state.journal) < s->r->state.end;
 
 	s->r->needs_journal = true;
+	/* The hash of a lost anchor continues no other file, so it would look like a fork. */
+	if (s->known.last < s->known.journal && sc_hash_same(&s->r->state.hash, &s->known.hash))
+		s->r->state.hash = sc_block_genesis(settings->stream_id);
 	if (has_checkpoint && (!d->first || is_known_loss))
 		return 0;
 	/* A copy on a read-only disk may have an index.state that is newer than its journal. */

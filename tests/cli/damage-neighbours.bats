@@ -160,3 +160,18 @@ partly_replaced() {
 	wide 3 4
 	sc-catchup A/t --from 3 --to 4 --payload | cmp - input
 }
+
+@test "the loss of an empty journal and of the segment before it leaves no break in the archive" {
+	add 1 3
+	add 4 6
+	rm "$(segment t 4)" t/journal/*.journal
+	run -1 sc-log reindex t
+	seq 7 9 | sc-log append -q t
+	sc-seal t -A A --ship
+	has_rows A/t 9
+	sc-log restore copy/t --archive A --copy
+	sc-log verify copy/t
+	has_rows copy/t 9
+	sc-log trim t --before 7
+	whole 9
+}

@@ -6,6 +6,7 @@
 #include <fcntl.h>
 
 #include "base/file.h"
+#include "log/blocks.h"
 #include "log/build/build_internal.h"
 
 #define SCRATCH "restore.mdb"
@@ -125,7 +126,10 @@ static int begin_journal(struct sc_build *b, const struct sc_block *block, const
 
 bool sc_build_follows(const struct sc_build *b, const struct sc_block *block)
 {
-	return b->chained ? sc_hash_same(&block->prev, &b->state.hash) : block->rows == 0;
+	if (!b->chained)
+		return block->rows == 0;
+	return sc_hash_same(&block->prev, &b->state.hash) ||
+	       sc_blocks_restarts_at(b->log.settings.stream_id, block, b->state.next);
 }
 
 int sc_build_add_block(struct sc_build *b, const struct sc_block *block, const char *data,
