@@ -12,7 +12,9 @@ from state import Log, World
 
 def restorable(world: World, log: Log) -> str | None:
     """The option with which the log's archive is restored."""
-    if log.archive and os.path.basename(log.archive) == log.name and world.archive(log.archive).stream == log.stream:
+    archive = world.archive(log.archive)
+    is_only_claimed = not archive.limits.stream and not archive.tip  # the first run has failed before it wrote log.json
+    if log.archive and os.path.basename(log.archive) == log.name and archive.stream == log.stream and not is_only_claimed:
         return f"--archive {files.url(os.path.dirname(log.archive))}"
     return None
 
