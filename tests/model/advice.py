@@ -34,8 +34,9 @@ ROUNDS_MAX = 6
 class Refusal:
     """A refused command, and the log that it was about."""
 
-    def __init__(self, world: World, command: Command, result: Result) -> None:
+    def __init__(self, world: World, command: Command, result: Result, rest: str = "") -> None:
         self.world, self.command, self.result = world, command, result
+        self.rest = rest  # the advised commands that were to follow it
         backup = os.path.relpath(command.options.get("--backup") or command.path)
         self.log = world.logs.get(command.path) or world.backups.get(backup)
         self.kind = (result.status, result.error.get("why") or result.error.get("next"))
@@ -281,7 +282,8 @@ def read_intact_rows(world: World, command: Command) -> Result:
 def run_commands(r: Refusal, text: str) -> Refusal | None:
     """Run advised commands as a shell would, each under its judge. Returns the refusal that ends them."""
     world = r.world
-    for pipeline in text.split(" && "):
+    while text:
+        pipeline, _, text = text.partition(" && ")
         stdin = None
         for command in map(Command, pipeline.split(" | ")):
             if command.name == "mv":
@@ -293,7 +295,7 @@ def run_commands(r: Refusal, text: str) -> Refusal | None:
                 command.stdin = again(r).stdin if stdin is None and command.name == r.command.name else stdin or []
                 result = (read_intact_rows if command.name == "sc-log read" else perform)(world, command)
                 if result.refused:
-                    return Refusal(world, command, result)
+                    return Refusal(world, command, result, rest=text)
                 stdin = result.lines
     return None
 
@@ -339,8 +341,8 @@ def take(r: Refusal, way: Way, tried: set[str]) -> Refusal | None:
         return None
     with leading(r.log if "on the leader" in way.text else None, world):
         stopped = run_commands(r, advised) if advised else None
-    if r.log and r.command.path in world.logs and r.log.path != r.command.path and r.log.path in world.logs:
-        world.retire(r.log)  # it was set aside, and another log has its place
+    if r.log and r.log.path in world.logs and advised.startswith("mv "):
+        world.retire(r.log)  # it was set aside, for another log to take its place
     if stopped and not is_unrelated(stopped, r):
         if way.certain:
             world.fault("advice", f"{r.command} advised '{way.text}', but {stopped.command} failed with {stopped.result}")
@@ -349,6 +351,8 @@ def take(r: Refusal, way: Way, tried: set[str]) -> Refusal | None:
         if stopped.result.error.get("why") == "ahead":
             tried.discard(way.text)  # it applies again once the replica has caught up
         resolve(stopped, tried)
+        if stopped.command.name == "sc-log restore" and stopped.rest and not world.faults:
+            resolve(run_commands(r, stopped.rest), set())  # the new rows have yet to be added
     if r.result.status == 1 or r.command.name != "sc-seal" and r.command.name in advised:
         return None  # the advice has done the command's work
     if has_restored_rows(r):
