@@ -169,6 +169,35 @@ static bool may_be_of_original(const struct search *s, const struct sc_archive_i
 	return record->backup_next || is_own(s, item);
 }
 
+/* How many rows were appended below OFFSET. An append meanwhile can only raise the result. */
+static int count_below(struct sc_log *log, uint64_t offset, uint64_t *ret_rows, struct sc_err *err)
+{
+	struct sc_log_state state;
+	uint64_t later;
+	int rc = sc_log_count_from(log, offset, &later, err);
+
+	if (rc == 0)
+		rc = sc_log_state(log, &state, err);
+	if (rc == 0)
+		*ret_rows = state.rows_before + state.rows - later;
+	return rc;
+}
+
+/* Whether another owner's ITEM ends in a hole that may hide a skip, and counts more ROWS than fit there. */
+static bool overfills_hole(const struct search *s, const struct sc_archive_item *item,
+			   uint64_t rows)
+{
+	const struct sc_archive *archive = s->archive;
+	const bool is_owner = strcmp(archive->epoch.owner, archive->record.owner) == 0;
+	uint64_t end, own_rows;
+
+	if (is_owner || item->last < archive->record.end ||
+	    item->last >= sc_settings_of(archive->log)->next)
+		return false;
+	end = sc_hole_end(archive->log, item->last);
+	return end && count_below(archive->log, end, &own_rows, NULL) == 0 && rows > own_rows;
+}
+
 static int compare_segment(struct search *s, size_t i, struct sc_err *err)
 {
 	const struct sc_archive_item item = s->archive->items[i];
@@ -194,6 +223,8 @@ static int compare_segment(struct search *s, size_t i, struct sc_err *err)
 	rc = compare_rows(s, &item, err);
 	if (rc == UNKNOWN && may_be_of_original(s, &item) &&
 	    sc_blocks_breaks_after(log, item.last, &ends.chain))
+		return differs(s, MAX(item.first, s->log.floor));
+	if (rc == UNKNOWN && overfills_hole(s, &item, ends.rows_after))
 		return differs(s, MAX(item.first, s->log.floor));
 	/* The hashes of the same offsets differ, so damage only hides where the rows do. */
 	if (rc == SC_E_DATA && s->distrust && has_proof && item.last < s->log.next_offset)
@@ -372,16 +403,14 @@ static int search_skip(struct search *s, struct sc_err *err)
 	struct sc_archive *archive = s->archive;
 	const uint64_t skipped_to = sc_settings_of(archive->log)->next;
 	const bool is_owner = strcmp(archive->epoch.owner, archive->record.owner) == 0;
-	uint64_t later, surplus = 0;
+	uint64_t rows = 0, surplus = 0;
 	int rc;
 
 	if (is_owner || skipped_to <= s->log.floor || !sc_hole_end(archive->log, skipped_to - 1))
 		return 0;
-	rc = sc_log_count_from(archive->log, skipped_to, &later, err);
-	if (rc == 0) /* an append since the count only makes the test less strict */
-		rc = sc_log_state(archive->log, &s->log, err);
+	rc = count_below(archive->log, skipped_to, &rows, err);
 	if (rc == 0)
-		rc = find_row(archive, s->log.rows_before + s->log.rows - later, &surplus, err);
+		rc = find_row(archive, rows, &surplus, err);
 	if (rc != 1)
 		return rc == SC_E_DATA || rc == SC_E_NOLOG ? 0 : rc;
 	if (surplus < skipped_to)

@@ -175,3 +175,15 @@ partly_replaced() {
 	sc-log trim t --before 7
 	whole 9
 }
+
+@test "a hole that hides an earlier skip does not hide another copy's rows there" {
+	add 1 3
+	add 4 6
+	flip "$(segment A/t 4)"
+	sc-log restore other/t --archive A --partial
+	sc-log restore other/t --backup other/t --archive none
+	sc-seal t -A A --take-over --scrub 0
+	add 7 9
+	run -65 sc-seal other/t -A A --take-over
+	[[ $output == *'differs from this log from offset 7 on'* ]]
+}

@@ -36,7 +36,9 @@ class Read(Judge, commands=("sc-log read",)):
         named = range(result.error.get("first", 1), result.error.get("last", 0) + 1)
         intact = files.LogFiles(self.command.path, self.world.rows).rows
         damaged = {row for row in self.world.rows.values() if row.was_damaged or row.destroyed} - intact
-        self.causes.add("damaged", any(row.offset in named for row in damaged))
+        # A read may start inside a hole, and the log cannot tell which offsets of a hole it had skipped.
+        last_good = max((row.offset for row in intact if row.offset < named.start), default=0)
+        self.causes.add("damaged", any(last_good < row.offset < named.stop for row in damaged))
         if result.refused and (skipped := {row for row in intact if row.offset in named}):
             self.fault("unreadable", f"reported the intact rows {spans(skipped)} as damaged")
         super().conclude(result)
