@@ -154,15 +154,19 @@ static int check_index(struct sc_log *log, const struct sc_record *record, struc
 	return 1;
 }
 
-static const char *why_not(const char *path)
+static bool is_mounted_read_only(const char *path)
 {
 	struct statvfs fs;
 
+	return statvfs(path, &fs) == 0 && (fs.f_flag & ST_RDONLY);
+}
+
+static const char *why_not(const char *path)
+{
 	if (errno == ENOENT)
 		return "some of its files are missing";
-	return statvfs(path, &fs) == 0 && (fs.f_flag & ST_RDONLY)
-		       ? "its file system is mounted read-only"
-		       : "this user has no write permission";
+	return is_mounted_read_only(path) ? "its file system is mounted read-only"
+					  : "this user has no write permission";
 }
 
 /* 1 open, 0 there is nothing that can be trusted. Under the lock. */
@@ -184,8 +188,13 @@ static int try_open(struct sc_log *log, bool required, struct sc_err *err)
 			return 1; /* no right to lock: the record and the files are enough to read */
 		sc_err_set(err, SC_E_NOAUTH, "cannot append to the log", "%s", why_not(path));
 		sc_err_on(err, "file", path);
-		sc_err_next(err, "grant read and write permission on it and on the other files in "
-				 "its directory");
+		if (is_mounted_read_only(path))
+			sc_err_next(err, "check the disk, and mount it read-write");
+		else
+			sc_err_next(
+				err,
+				"grant read and write permission on it and on the other files in "
+				"its directory");
 		return SC_E_NOAUTH;
 	}
 	rc = sc_log_check_owner(log, &why);

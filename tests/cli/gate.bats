@@ -312,3 +312,14 @@ unreadable_move() {
 	sc-seal t --archive A --keep-rows 1
 	equal "$(sc-log read t --from 7 --payload)" "$(seq 7 9)"
 }
+
+@test "retention on a read-only file system advises a remount" {
+	mkdir small
+	mount -t tmpfs -o size=8m none small 2>/dev/null || skip 'cannot mount'
+	seq 3 | sc-log append -q --create small/t
+	mount -o remount,ro small
+	run -77 sc-seal small/t --force --keep-rows 1
+	[[ $output == *'mounted read-only; check the disk, and mount it read-write' ]]
+	mount -o remount,rw small
+	sc-seal small/t --force --keep-rows 1
+}
