@@ -249,10 +249,22 @@ static bool is_in_journal(struct sc_archive *archive, const struct sc_archive_it
 	return rc == 0;
 }
 
+/* ITEM ends with HASH, and the log cannot read its own rows at those offsets. */
+static bool is_piece_of_original(const struct search *s, const struct sc_archive_item *item,
+				 const struct sc_hash *hash)
+{
+	/* The anchor that follows a damaged journal need not have the hash of its last block. */
+	const bool was_sealed = item->last < s->log.sealed_next;
+	const bool was_shipped = item->last < sc_archive_status_shipped(s->archive);
+
+	return was_sealed && !was_shipped && may_be_of_original(s, item) &&
+	       sc_blocks_breaks_after(s->archive->log, item->last, hash);
+}
+
 static int compare_piece(struct search *s, struct sc_archive_item item, struct sc_err *err)
 {
 	struct sc_hash hash;
-	int chain;
+	int chain, rc;
 
 	if (item.last < s->log.next_offset && is_in_journal(s->archive, &item))
 		return CHAINED;
@@ -264,8 +276,12 @@ static int compare_piece(struct search *s, struct sc_archive_item item, struct s
 	chain = sc_blocks_compare(s->archive->log, item.last, &hash, NULL);
 	if (chain == SC_CHAIN_SAME)
 		return CHAINED;
-	return item.last < s->log.floor ? compare_join(s, &item, chain)
-					: compare_rows(s, &item, err);
+	if (item.last < s->log.floor)
+		return compare_join(s, &item, chain);
+	rc = compare_rows(s, &item, err);
+	if (rc == UNKNOWN && is_piece_of_original(s, &item, &hash))
+		return differs(s, MAX(item.first, s->log.floor));
+	return rc;
 }
 
 /* 1: the segments need no comparison. */

@@ -406,6 +406,18 @@ has_new_row_after() { # ROWS
 	[[ $output != *'[101,'* ]]
 }
 
+@test "nor with the rows that the original has only shipped" {
+	rounds old 1
+	cp -a t copy
+	add 101 200 old
+	sc-seal t --archive ar --ship
+	put_back copy
+	add 101 200 new
+	sc-seal t --force
+	rm t/sealed/*101-*
+	refuses 65 diverged job
+}
+
 @test "after the return to a backup, the archive reports its missing end until that is uploaded again" {
 	rounds old 1 2
 	sc-log backup t copy
