@@ -400,6 +400,9 @@ class Seal(Deleting, commands=("sc-seal",)):
         if len(segments) < 2 or not self.command.has("--archive") or archive.owner != local.owner or self.world.full:
             return
         oldest, size = next(iter(segments.values())), SIZES.get(self.command.options.get("--keep-archive"))
+        has_expired_before = files.last(oldest).offset < files.load(f"{self.log.path}/archive.json").get("start", 0)
+        if has_expired_before and self.may_idle:
+            return  # an older copy was put back, and the watcher has had no reason to list it
         surplus = size and sum(map(os.path.getsize, segments)) > size
         if surplus or self.is_overdue(result, "--keep-archive", oldest, last_copy=True):
             self.fault("not-freed", f"kept the rows {spans(oldest)} in {archive.path}")
