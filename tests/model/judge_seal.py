@@ -340,10 +340,12 @@ class Seal(Deleting, commands=("sc-seal",)):
         jobs = {"sealing", "archiving"} if self.command.has("--archive") else {"sealing"}
         if result.killed and (self.damaged or self.archive.unreadable):
             jobs.add("repairing")  # it may have repaired a file, and not yet have cleared the finding
+        if "cannot update the table" in result.stderr:
+            self.log.failed_jobs |= {"table"}
         if result.status or result.killed:
             self.log.failed_jobs |= jobs
         elif self.command.has("--archive") or not self.path:
-            self.log.failed_jobs = frozenset()
+            self.log.failed_jobs &= {"table"} if self.command.has("--no-table") else set()
         else:
             self.log.failed_jobs -= jobs
 

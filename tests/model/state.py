@@ -162,7 +162,7 @@ class Log:
     may_reuse: bool = False  # it comes from a copy that could not know which offsets were assigned
     displaced_by: str | None = None  # the owner's name of the restored log that took its archive
     displaced_after: Row | None = None  # the archive's last row at that time
-    failed_jobs: frozenset[str] = frozenset()  # sealing, archiving, repairing: a run failed or was killed, and none succeeded
+    failed_jobs: frozenset[str] = frozenset()  # sealing, archiving, repairing, table: a run failed or died, and none succeeded
     failed: bool = False  # the last run that used its archive failed
 
     @property

@@ -18,7 +18,7 @@ class Watcher:
 
     def __init__(self, world: World, text: str, served: bool) -> None:
         self.world, self.shell, self.served = world, world.shell, served
-        self.command, self.child = Command(f"{text} --watch"), None
+        self.command, self.child = Command(f"{text} --watch --no-table"), None
 
     def round(self) -> bool:
         """False if the round failed, which stops the watcher."""
@@ -47,7 +47,7 @@ class Watcher:
         return result
 
     def start(self) -> None:
-        command = Command(f"{self.command} --interval 1d --no-table --metrics-file {METRICS}")
+        command = Command(f"{self.command} --interval 1d --metrics-file {METRICS}")
         if self.served:
             del command.options["--watch"]
             archive = f" --archive {command.options.pop('--archive')}" if command.has("--archive") else ""
