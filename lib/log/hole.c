@@ -235,6 +235,9 @@ static int add_losses(struct holes *h, uint64_t from, uint64_t end, struct sc_er
 		rc = sc_hole_read(h->log, from, end, &why);
 		if (rc == 0 || rc == SC_E_REFUSED || (rc == SC_E_DATA && why.first >= end))
 			return 0;
+		/* A lost journal also fails a read of the offsets skipped after its last row. */
+		if (rc == SC_E_DATA && !why.last && h->count && from > h->state.last)
+			return 0;
 		if (rc != SC_E_DATA || why.last < from) {
 			if (err)
 				*err = why;

@@ -287,3 +287,13 @@ healed() {
 	[[ $output == *'would be stored twice'*'run: sc-log verify t' ]]
 	sc-log verify t
 }
+
+@test "the check names the rows of a missing journal, after which offsets were skipped" {
+	seq 3 | sc-log append -q --create t
+	sc-seal t --force
+	seq 4 6 | sc-log append -q t
+	sc-log restore t --backup t
+	rm t/journal/*04.journal
+	run -2 sc-log check t
+	[[ $output == *'offsets 4 to '*'is damaged or missing'* ]]
+}
