@@ -160,3 +160,19 @@ begins_after_damage() { # OPTION...
 	sc-log read t --from 11 --payload | cmp - <(seq 11 20)
 	sc-log info t --json | jq -e '[.losses[] | .first, .last] == [1, 10]'
 }
+
+@test "a partial restore can be repeated when only shipped rows follow the first one's hole" {
+	three
+	flip "$(segment A/t 2001)" -20
+	for row in 1 2 3; do
+		rm -r t
+		sc-log restore -q t --archive A --partial
+		echo $row | sc-log append -q t
+		sc-seal t --archive A --ship
+		sc-log read t --to 2000 --payload | cmp - <(seq 2000)
+		sc-catchup t --from 3001 --payload | cmp - <(seq $row)
+	done
+	flip "$(segment A/t 2001)" -20
+	sc-seal t --archive A --scrub 0
+	sc-log read t --payload | cmp - <(seq 3000 && seq 3)
+}

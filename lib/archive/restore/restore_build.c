@@ -42,6 +42,19 @@ static int add_block(struct sc_restore *r, const struct sc_block *block, const c
 	return sc_build_add_block(r->build, block, data, name, err);
 }
 
+/* After a partial restore, an anchor continues the chain although it counts the omitted rows too. */
+static bool follows_hole(const struct sc_restore *r, const struct sc_block *block, const char *data)
+{
+	struct sc_span exts = sc_block_exts(block, data);
+	struct sc_ext ext;
+	uint64_t last;
+	const struct sc_log_point end = sc_build_end(r->build, &last);
+
+	if (!last || block->rows || !sc_ext_next(&exts, &ext))
+		return false;
+	return ext.kind == SC_EXT_ANCHOR && ext.anchor.rows > end.rows;
+}
+
 /* Adds the blocks of ITEM that follow the build's end. PROBE only checks that they would. */
 static int add_object(struct sc_restore *r, struct sc_forecast *ahead,
 		      const struct sc_archive_item *item, bool probe, struct sc_err *err)
@@ -54,7 +67,9 @@ static int add_object(struct sc_restore *r, struct sc_forecast *ahead,
 	int rc = sc_archive_blocks_open_ahead(&r->archive, item, ahead, &blocks, err);
 
 	while (rc >= 0 && (rc = sc_archive_blocks_next(blocks, &block, &data, err)) == 1) {
-		joined = joined || sc_build_follows(r->build, &block);
+		if (!joined)
+			joined = sc_build_follows(r->build, &block) &&
+				 !follows_hole(r, &block, data);
 		if (joined && !probe)
 			rc = add_block(r, &block, data, sc_archive_blocks_name(blocks), err);
 		else if (!joined && block.rows && block.last >= next)

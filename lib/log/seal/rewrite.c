@@ -33,7 +33,8 @@ struct rewrite {
 	/* Before the next row. After lost rows in a hole, the counts are lower bounds. */
 	struct sc_log_point at;
 	bool has_rows, has_bytes;
-	bool gives_up; /* reindex has accepted a loss in these journals */
+	bool has_end_bytes; /* the count at the end includes the bytes of the range */
+	bool gives_up;      /* reindex has accepted a loss in these journals */
 	uint64_t
 		cut_rows; /* the count before the last such loss, plus 1; 0 if there was none yet */
 	bool stopped;
@@ -584,7 +585,8 @@ static int begin(struct rewrite *w)
 	/* A trim into lost rows has estimated the floor's bytes. */
 	w->has_bytes = w->at.offset > floor->offset || !floor->rows || !found.lost.to.offset;
 	/* A partial restore has counted the lost rows, but not their bytes. */
-	w->has_bytes &= w->range->end.bytes > w->at.bytes;
+	w->has_end_bytes = w->range->end.bytes > w->at.bytes;
+	w->has_bytes &= w->has_end_bytes;
 	rc = w->range->kind == SC_REWRITE_HOLE ? list_names(w)
 					       : read_links(w, w->range->first, true, &w->start);
 	if (rc == 0 && !w->end_tie.next)
@@ -603,7 +605,7 @@ int sc_rewrite(struct sc_seal *seal, const struct sc_rewrite *range,
 	while (rc == 0 && !w.stopped && w.at.offset < range->end.offset)
 		rc = copy_rows(&w);
 	if (rc == 0 && !w.stopped && (w.part.rows || !w.lost_first)) {
-		w.has_bytes &= w.part.rows != 0 && !w.cut_rows;
+		w.has_bytes &= w.has_end_bytes && w.part.rows != 0 && !w.cut_rows;
 		if (w.cut_rows) { /* the rows after a loss are counted from the end */
 			w.at.rows = w.cut_rows - 1 + w.part.rows;
 			w.has_rows = false;
