@@ -80,8 +80,9 @@ def select(world: World, path: str, view: View) -> None:
     command = f"sc-sql {files.url(path)}{infer} 'FROM log ORDER BY litelink_offset'"
     world.shell.note(command)
     result = world.shell.query(command)
-    rows = {row_id(row.line): row for row in view.history}
-    audit_output(world, command, result, [rows.get(row_id(line)) for line in result.lines], view)
+    rows = {(row.offset, row_id(row.line)): row for row in view.history}  # advice can add a message a second time
+    printed = [rows.get((json.loads(line)["litelink_offset"], row_id(line))) for line in result.lines]
+    audit_output(world, command, result, printed, view)
 
 
 @operation(2, about="damage", beside="backup routine")
