@@ -10,7 +10,7 @@
 #     socketio   socketio/                     PyPI: socketio.txt
 #     clickhouse clickhouse/                   PyPI: clickhouse.txt
 #     node       node/                         npm: package.json, with the hashes of package-lock.json
-#     durable    durable/                      npm: durable/package.json; conda-forge if the system's node is too old
+#     durable    durable/                      npm: the same in durable/; conda-forge if the system's node is too old
 #     s3         moto/, seaweedfs/             PyPI: moto.txt; conda-forge
 #     seaweedfs  seaweedfs/                    conda-forge; with python, which starts it
 #     minio      minio/                        conda-forge; with python, which starts it
@@ -111,18 +111,12 @@ overlay() {
 overlay_set() { set_of "$1" "$(cat "$here/$1.txt" <("$python" --version))" overlay "$1"; }
 
 # lay_node FOLDER PACKAGES
-# After changing PACKAGES, update a lock file beside it: npm install --package-lock-only --omit-lockfile-registry-resolved
+# After changing PACKAGES, update the lock file beside it: npm install --package-lock-only --omit-lockfile-registry-resolved
 lay_node() {
-	local lock=${2%.json}-lock.json how=(install --no-package-lock)
-
 	rm -rf "${out:?}/$1"
 	mkdir -p "$out/$1"
-	cp "$2" "$out/$1/package.json"
-	if [[ -f $lock ]]; then
-		cp "$lock" "$out/$1/package-lock.json"
-		how=(ci)
-	fi
-	(cd "$out/$1" && npm "${how[@]}" --no-audit --no-fund --ignore-scripts --loglevel=error)
+	cp "$2" "${2%.json}-lock.json" "$out/$1"
+	(cd "$out/$1" && npm ci --no-audit --no-fund --ignore-scripts --loglevel=error)
 }
 
 # The suite needs node 20.19; where the system's is older (Debian 12), a newer one is laid beside the packages.
@@ -196,9 +190,9 @@ install_set() {
 		install_set python
 		overlay_set "$1"
 		;;
-	node) set_of node "$(cat "$here/package.json" <(node --version))" lay_node node "$here/package.json" ;;
+	node) set_of node "$(cat "$here"/package{,-lock}.json <(node --version))" lay_node node "$here/package.json" ;;
 	durable)
-		set_of durable "$(cat "$here/durable/package.json" <(node --version))" lay_durable
+		set_of durable "$(cat "$here"/durable/package{,-lock}.json <(node --version))" lay_durable
 		# Node resolves a script's imports relative to the script.
 		cp "$here"/durable/*.mjs "$out/durable/"
 		;;
