@@ -375,7 +375,9 @@ def has_restored_rows(r: Refusal) -> bool:
 
 
 def could_not_see_archive(r: Refusal) -> bool:
-    """The command stopped at the log's settings, or at its record of the archive."""
+    """The command does not use the archive, or stopped at the log's settings or at its record of the archive."""
+    if r.command.name == "sc-log backup":
+        return True
     incident = r.world.incident
     return bool(incident) and incident.kind in ("settings", "record") and incident.stops_writers
 
