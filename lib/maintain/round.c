@@ -11,6 +11,7 @@
 #include "base/sys.h"
 #include "health/limits.h"
 #include "log/directory.h"
+#include "log/report/jobs.h"
 #include "log/segments.h"
 #include "maintain/claim.h"
 #include "maintain/round_internal.h"
@@ -374,6 +375,11 @@ int sc_round_prepare_tables(const struct sc_round *r, struct sc_upkeep_job *job,
 					.sealed_next = r->sealed_next,
 					.dry = r->o->dry_run };
 
+	if (now.archive) {
+		const struct sc_status jobs = sc_jobs_read(r->target->path);
+
+		now.archive_failed = (jobs.failing | jobs.slipped) & SC_JOB_ARCHIVE_TABLE;
+	}
 	for (size_t i = 0; i < r->count; i++)
 		if (r->done[i].act == SC_ROUND_EXPIRED)
 			now.archive_floor = r->done[i].segment.last + 1;

@@ -128,6 +128,7 @@ static void record_result(struct sc_schedule_entry *e)
 {
 	e->err = e->task->err;
 	e->ended_us = sc_wall_us();
+	sc_outcome_begin(e); /* in case the log lacked its log.json until this round */
 	sc_outcome_of_round(e);
 	if (!e->task->yield_us && !is_stopping(e->schedule))
 		sc_stall_clear(e, SC_STALL_OF_TASK);

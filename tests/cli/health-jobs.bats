@@ -68,6 +68,26 @@ kill_at_rename() { run -137 env LD_PRELOAD="$SC_BUILD/fault/fail.so" SC_FAIL="re
 	verdict 0 0 0 ''
 }
 
+@test "a table's failure is cleared although the archive's table was completed before it" {
+	sc-seal t --force -A A --table || skip 'needs DuckDB'
+	rows
+	run -74 env LD_PRELOAD="$SC_BUILD/fault/fail.so" SC_FAIL="write:1+:28:$PWD/t/metadata:failed" \
+		ASAN_OPTIONS=verify_asan_link_order=0 sc-seal t --force -A A
+	[[ $(jq -c '[.local.rows, .archive.rows]' t/table.json) == '[5,10]' ]]
+	verdict 0 2 2 maintenance
+	follow_advice
+	verdict 0 0 0 ''
+}
+
+@test "a run that has to restore log.json also clears the failure of a killed one" {
+	sc-seal t --force -A A
+	rows
+	kill_at_rename A sc-seal t --force -A A
+	rm t/log.json
+	sc-seal t -A A --scrub 0
+	verdict 90 0 0 ''
+}
+
 @test "an archive that is a day behind is a warning, and sc-seal says what waits" {
 	run -0 sc-seal t -A A -d
 	[[ $output == *'5 rows wait to be sealed and archived'*'5m old'*--force* ]]

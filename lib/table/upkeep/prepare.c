@@ -239,7 +239,8 @@ int sc_upkeep_prepare(const struct sc_upkeep_moment *now, struct sc_upkeep_job *
 	    (record.local.files && !sc_upkeep_has_file(log, "data")))
 		memset(&record.local, 0, sizeof(record.local));
 	job->archive = now->archive &&
-		       (changed || is_archive_due(now->archive, job, &record.archive, &remote));
+		       (changed || now->archive_failed ||
+			is_archive_due(now->archive, job, &record.archive, &remote));
 	rc = changed || job->archive || is_local_due(log, job, &record.local, &local);
 	if (!now->dry)
 		return rc;

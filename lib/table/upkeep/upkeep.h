@@ -67,6 +67,7 @@ struct sc_upkeep_moment {
 	struct sc_log *log;
 	const struct sc_archive *archive; /* NULL unless it has every local segment */
 	uint64_t sealed_next;             /* after the last row in a local segment; 0: there is none */
+	bool archive_failed;              /* the last update of its table did, so another is due */
 	bool dry;
 	uint64_t archive_floor;           /* what a dry run would have raised it to, or 0 */
 };
