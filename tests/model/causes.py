@@ -85,6 +85,8 @@ def of_archive(world: World, log: Log, archive: ArchiveFiles) -> Causes:
     first = min((row.offset for row in archive.rows), default=None)
     holes = {row for row in gone if first and row.offset > first or row in log.archiving.dropped}
     causes.add("lost", holes - log.archiving.accepted)
+    # What another replica has given up for its own archive is still a loss in this one.
+    causes.add("lost", log.store and any(archive.loss_state(row) == "found" for row in holes))
     causes.add("archive_older", (lacking & log.archiving.confirmed) - log.archiving.accepted - archive.broken)
     # A replica may not have heard yet that another one has started a new archive, without these rows.
     causes.add("archive_older", log.store and archive.owner != local.owner and gone & log.archiving.accepted)

@@ -216,7 +216,8 @@ class ArchiveFiles(Files):
         spoiled = {row for row in known.values() if row.was_damaged and not self.covers(row)}
         lists = [f"{path}/list.json", *pages(path)] if DELETED or spoiled else []
         listed = [entry for name in lists for entry in load(name).get("segments", [])]
-        present = {tuple(map(int, re.findall(r"\d{20}", name))) for name in self.segments}  # perhaps of another timeline
+        stored = [name for name in [*self.segments, *self.damaged] if name.endswith(".zst")]
+        present = {tuple(map(int, re.findall(r"\d{20}", name))) for name in stored}  # perhaps of another timeline
         listed = [entry for entry in listed if tuple(entry[:2]) not in present]
         # A takeover disowns the missing segments at the end that it cannot compare, and its log archives its own rows there.
         disowned = [burned[3] for burned in epoch.get("burned", []) if burned[0] > load(f"{path}/list.json").get("epoch", 0)]
