@@ -430,16 +430,16 @@ int sc_heal_record_losses(struct sc_round *r, struct sc_archive *archive, struct
 		return 0;
 	for (size_t i = 0; i < r->count; i++) {
 		has_dropped |= r->done[i].act == SC_ROUND_SKIPPED;
-		/* A copy that did not know of the archive has recorded none of its trims as a loss. */
+		/* A backup or trial copy has recorded none of its trims as a loss. */
 		has_dropped |= r->done[i].act == SC_ROUND_TAKEN_OVER &&
 			       !sc_log_store(r->target->log);
 	}
 	rc = sc_archive_losses_record(archive, accepts ? SC_LOSS_ACCEPTED : SC_LOSS_FOUND, err);
 	if (rc == 0 && accepts)
 		rc = sc_archive_losses_survey(archive, SC_LOSS_ACCEPTED, err);
-	else if (rc == 0 && has_dropped)
+	else if (rc == 0 && has_dropped && !r->lacked_record)
 		rc = sc_archive_losses_survey(archive, SC_LOSS_DROPPED, err);
-	else if (rc == 0 && r->o->scrub_ms == 0)
+	else if (rc == 0 && (has_dropped || r->o->scrub_ms == 0))
 		rc = sc_archive_losses_survey(archive, SC_LOSS_UNEXPLAINED, err);
 	return rc < 0 ? rc : sc_archive_losses_update(r->target->log, &r->target->damage, err);
 }

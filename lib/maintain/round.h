@@ -121,6 +121,7 @@ struct sc_round {
 	bool uploaded;            /* the archive has every local segment */
 	bool archive_failed;      /* the step that uses the archive has returned an error */
 	bool no_archive;          /* none is given, and the log records none */
+	bool lacked_record;       /* at its takeover, so a hole may mean that the archive is an older copy */
 	bool shared;              /* another copy of the log owns the archive, as `view` describes */
 	struct sc_archive *observed; /* that archive, or one that is only verified, while the round runs */
 	struct sc_err archive_err; /* why the archive could not be opened; code 0: it has not failed */

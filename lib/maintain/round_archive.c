@@ -3,6 +3,7 @@
 
 #include "archive/losses.h"
 #include "archive/outages.h"
+#include "archive/record.h"
 #include "archive/trimmed.h"
 #include "archive/verify.h"
 #include "base/clock.h"
@@ -175,12 +176,22 @@ bool sc_round_record_damage(struct sc_round *r, const struct sc_archive *archive
 	return sc_damage_add(r->target->log, damage, NULL) == 0;
 }
 
+static bool has_record(const struct sc_log *log)
+{
+	struct sc_archive_record record = { .epoch = 0 };
+	const bool found = sc_archive_record_read(log, &record, NULL) == 0 && record.url[0];
+
+	sc_archive_record_done(&record);
+	return found;
+}
+
 /* The replicas of a log have assigned the same offsets, so they skip none. */
 static int seize(struct sc_round *r, bool move, struct sc_err *err)
 {
 	struct sc_round_target *t = r->target;
 	int rc;
 
+	r->lacked_record = !has_record(t->log);
 	t->seizure = (struct sc_archive_seizure){
 		.dry = r->o->dry_run,
 		.accept_loss = sc_round_accepts_loss(r),

@@ -284,7 +284,35 @@ lose_middle() {
 	rm t/archive.json
 	sc-log trim t --before 1501
 	sc-seal t -A A --take-over --jump 0
-	lists '1001-1500 dropped'
+	lists '1001-1500 unexplained'
+}
+
+@test "a takeover of an older archive without a record warns until the loss is accepted" {
+	add 1 1000
+	cp -a A old
+	add 1001 2000
+	sc-log trim t --before 2001
+	rm -r A
+	mv old A
+	flip t/archive.json
+	sc-seal t -A A --take-over --jump 0
+	warns_of_hole t
+	add 2001 3000
+	warns_of_hole t
+	sc-seal t --accept-loss
+	sc-log check t --levels
+}
+
+@test "a takeover does not warn of rows that were dropped on request" {
+	add 1 1000
+	sc-seal t -A A --take-over
+	seq 1000 | sc-log append -q t
+	sc-seal t --force
+	seq 1000 | sc-log append -q t
+	sc-seal t --force --keep-rows 1 --drop-unarchived
+	sc-seal t -A A --take-over
+	sc-log info t | grep dropped
+	sc-log check t --levels
 }
 
 @test "a missing list fails the check until sc-seal has written it again" {

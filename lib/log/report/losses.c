@@ -140,6 +140,8 @@ static bool outranks(enum sc_loss_state old, enum sc_loss_state state)
 {
 	if (old == state || old == SC_LOSS_RECOVERED || state == SC_LOSS_RECOVERED)
 		return false;
+	if (old == SC_LOSS_UNEXPLAINED && state == SC_LOSS_DROPPED)
+		return true; /* they were missing before that deletion */
 	return old == SC_LOSS_ACCEPTED || state == SC_LOSS_UNEXPLAINED;
 }
 
