@@ -55,6 +55,15 @@ struct sc_jump sc_jump_clocks(void)
 				 .clock_us = sc_wall_us() };
 }
 
+/* The uptime shows that the day after a jump is not over, and the clock is over a day past its end. */
+static bool has_jumped_again(const struct sc_jump *previous, int64_t passed_us, int64_t clock_us)
+{
+	const int64_t end_us = previous->since_us + DAY_US;
+
+	return previous->since_us && previous->clock_us + passed_us < end_us &&
+	       clock_us > end_us + DAY_US;
+}
+
 struct sc_jump sc_jump_follow(const struct sc_jump *previous, struct sc_jump now)
 {
 	/* Across a reboot the time that has passed is unknown, so a day of it is granted. */
@@ -67,7 +76,9 @@ struct sc_jump sc_jump_follow(const struct sc_jump *previous, struct sc_jump now
 
 	now.trusted_us = previous->trusted_us + passed_us;
 	now.since_us = previous->since_us;
-	if (has_stood && !is_back) {
+	if (same_boot && has_jumped_again(previous, passed_us, now.clock_us)) {
+		now.since_us = 0; /* the wait starts again */
+	} else if (has_stood && !is_back) {
 		/* The clock of the previous run is believed, but may have jumped again since. */
 		now.trusted_us = MAX(previous->clock_us + passed_us, previous->since_us + DAY_US);
 		now.since_us = 0;

@@ -51,11 +51,20 @@ TEST(a_corrected_clock_is_trusted_at_once_and_a_second_jump_waits_again)
 	CHECK_INT(run_at(1, 2 * DAY, 367 * DAY), 2 * DAY);
 }
 
-TEST(a_jump_on_top_of_another_gains_only_the_day)
+TEST(a_jump_on_top_of_another_restarts_the_wait)
 {
 	begin();
 	run_at(1, 0, 100 * DAY);
-	CHECK_INT(run_at(1, MINUTE, 500 * DAY), 101 * DAY);
+	CHECK_INT(run_at(1, MINUTE, 500 * DAY), MINUTE);
+	CHECK_INT(run_at(1, DAY, 501 * DAY - MINUTE), DAY);
+	CHECK_INT(run_at(1, DAY + MINUTE, 501 * DAY), 501 * DAY);
+}
+
+TEST(a_second_jump_across_a_reboot_gains_only_the_day)
+{
+	begin();
+	run_at(1, 0, 100 * DAY);
+	CHECK_INT(run_at(2, MINUTE, 500 * DAY), 101 * DAY);
 	CHECK(last.since_us);
 }
 
