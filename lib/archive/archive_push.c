@@ -412,6 +412,37 @@ static int note_unreadable(struct sc_archive *archive, const struct sc_ranges *d
 	return rc;
 }
 
+/* Whether this log has listed LOST as unreadable, and both copies now show that it had no rows. */
+static bool is_offset_gap(struct sc_archive *archive, const struct sc_archive_item *lost)
+{
+	const size_t i = sc_archive_item_of(archive, lost->first);
+	struct sc_log_point row;
+	struct sc_err ignored;
+
+	if (lost->bytes || lost->epoch != sc_archive_tag(archive) ||
+	    lost->first < sc_settings_of(archive->log)->floor.offset)
+		return false;
+	if (sc_log_locate(archive->log, lost->first, &row, &ignored) != 1 ||
+	    row.offset <= lost->last)
+		return false;
+	if (i == archive->count || archive->items[i].folded || (i && archive->items[i - 1].folded))
+		return false;
+	return sc_archive_has_rows_between(archive, i, &ignored) == 0;
+}
+
+/* A hole includes any skip that the archive has no record of, which remains when its file is put back. */
+static void forget_offset_gaps(struct sc_archive *archive)
+{
+	struct sc_archive_items *lost = &archive->unseen;
+	size_t kept = 0;
+
+	for (size_t i = 0; i < lost->count; i++)
+		if (!is_offset_gap(archive, &lost->items[i]))
+			lost->items[kept++] = lost->items[i];
+	archive->listed_anew |= kept < lost->count;
+	lost->count = kept;
+}
+
 int sc_archive_push(struct sc_archive *archive, const struct sc_archive_options *options,
 		    struct sc_err *err)
 {
@@ -438,6 +469,8 @@ int sc_archive_push(struct sc_archive *archive, const struct sc_archive_options 
 		rc = rebuild_lost(archive, options, err);
 	if (rc == 0 && writes)
 		rc = sc_pages_prepare(archive, err);
+	if (rc == 0 && writes && !stopped)
+		forget_offset_gaps(archive);
 	if (rc == 0 && options->damage)
 		rc = note_unreadable(archive, &options->damage->found[SC_RETAIN_LOCAL], err);
 	if (rc == 0)

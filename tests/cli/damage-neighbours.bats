@@ -187,3 +187,20 @@ partly_replaced() {
 	run -65 sc-seal other/t -A A --take-over
 	[[ $output == *'differs from this log from offset 7 on'* ]]
 }
+
+@test "a new archive does not report the offset gap before a segment that was put back" {
+	add 1 3
+	rm -r t
+	sc-log restore t -A A
+	add 4 6
+	add 7 9
+	file=$(segment t $((4 + 2 ** 20)))
+	mv "$file" intact
+	rm -r A/t
+	run -65 sc-seal t -A A --new-archive --scrub 0
+	jq -e '.segments[1][0] == 4' A/t/list.json
+	mv intact "$file"
+	sc-seal t -A A --scrub 0
+	has_rows A/t 9
+	sc-log check t
+}
