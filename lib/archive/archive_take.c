@@ -162,8 +162,10 @@ static int find_fork(struct sc_archive *archive, uint64_t *ret_from, struct sc_e
 			continue;
 		if (rc == 0)
 			rc = sc_blocks_compare(archive->log, ships->items[i].last, &hash, err);
-		if (rc == SC_CHAIN_OTHER)
+		if (rc == SC_CHAIN_OTHER) {
 			*ret_from = sealed;
+			archive->disowned_next = ships->items[i].last + 1;
+		}
 		return MIN(rc, 0);
 	}
 	return 0;

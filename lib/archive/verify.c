@@ -205,7 +205,7 @@ static bool has_row_of(struct sc_log *log, const struct sc_archive_items *list, 
 bool sc_archive_needs_seal(struct sc_archive *archive, bool ships)
 {
 	struct sc_log_state state;
-	uint64_t from;
+	uint64_t from, shipped;
 
 	if (sc_log_state(archive->log, &state, NULL) < 0)
 		return false;
@@ -218,9 +218,10 @@ bool sc_archive_needs_seal(struct sc_archive *archive, bool ships)
 	if (has_row_of(archive->log, &archive->damaged, from) ||
 	    has_row_of(archive->log, &archive->unseen, from))
 		return true;
-	/* Shipping replaces a missing piece by itself. */
-	return !ships && sc_archive_shipped_reach(archive, from) <
-				 MIN(sc_archive_status_shipped(archive), state.next_offset);
+	if (ships) /* that replaces a missing piece by itself */
+		return false;
+	shipped = MAX(sc_archive_status_shipped(archive), archive->disowned_next);
+	return sc_archive_shipped_reach(archive, from) < MIN(shipped, state.next_offset);
 }
 
 struct spare {

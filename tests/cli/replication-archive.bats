@@ -530,3 +530,13 @@ make_hole() { # b leads, and has archived all but rows 51 to 100, which it dropp
 	run -1 lead a --keep-store 0s --skip-bad bad <<<'{bad'
 	[[ $(first_in_store) == 4 ]]
 }
+
+@test "a new owner that does not ship archives the rows of the pieces that it discards" {
+	rows 1 3 | lead a --create
+	seal a
+	rows 4 6 | lead a
+	sc-seal a/t --archive archive --ship
+	update b
+	sc-seal b/t --archive archive --take-over
+	[[ $(sc-catchup archive/t | wc -l) == 6 ]]
+}
