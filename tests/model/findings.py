@@ -57,6 +57,11 @@ def awaits_verification(world: World, log: Log, report: dict) -> set[str]:
     return problems
 
 
+def owners_rows(world: World, archive: files.ArchiveFiles) -> set[Row]:
+    copies = map(world.local, [*world.logs.values(), *world.backups.values()])
+    return set().union(*(local.rows for local in copies if local.owner == archive.owner))
+
+
 def audit_named(world: World, log: Log, stopped: Result) -> None:
     """A reader of LOG has STOPPED. Any offsets that it gives are named by info or check."""
     if "first" not in stopped.error or not world.shell.supports("sc-log check", "--levels"):
@@ -82,6 +87,9 @@ def audit_named(world: World, log: Log, stopped: Result) -> None:
     missing = {row for row in log.history if first <= row.offset <= last}
     if missing and missing <= log.dropped_as_copy - archive.unreadable and not world.local(log).epoch:
         return  # the original may yet archive them, so they are no loss until this copy takes its place
+    is_after_archive = missing and first > end and not missing & (log.owed | recorded)
+    if is_after_archive and log.store and not causes.owns_archive(world, log) and missing <= owners_rows(world, archive):
+        return  # it deleted them before there was an archive, whose owner has yet to upload them
     info = world.shell.query(f"sc-log info {log.path}").lines
     if info and any(loss["first"] <= last and first <= loss["last"] for loss in json.loads(info[0])["losses"]):
         return

@@ -26,6 +26,10 @@ class Deleting(Judge):
         self.found = causes.of_archive(self.world, self.log, self.archive) if self.path else causes.Causes()
         self.causes.possible |= self.found.all
         self.damaged = causes.damaged_rows(self.world, self.log)
+        # Reindex has accepted their loss, and nothing shows that the archived copy was still intact then.
+        given_up = self.damaged & self.log.reindexed & self.log.owed & self.archive.broken
+        self.log.owed -= given_up
+        self.log.archiving.drop(given_up, destroyed=True)
         self.causes.add("damaged", self.damaged or self.archive.damaged or self.archive.absent)
 
     def unverified(self, rows: set[Row]) -> set[Row]:
