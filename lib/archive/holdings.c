@@ -57,6 +57,16 @@ int sc_holdings_write(struct sc_archive *archive, struct sc_err *err)
 	return rc;
 }
 
+/* Rows that an observer has yet to get may not be those that expired, if its store was put back. */
+static uint64_t expired_end(const struct sc_archive *archive)
+{
+	struct sc_log_state log;
+
+	if (sc_archive_observes(archive) && sc_log_state(archive->log, &log, NULL) == 0)
+		return MIN(archive->epoch.floor, log.next_offset);
+	return archive->epoch.floor;
+}
+
 int sc_holdings_save(struct sc_archive *archive, struct sc_err *err)
 {
 	struct sc_archive_record *record = &archive->record;
@@ -72,7 +82,7 @@ int sc_holdings_save(struct sc_archive *archive, struct sc_err *err)
 		record->seen_epoch = archive->epoch.epoch;
 		archive->unsaved = true;
 	}
-	rc = sc_holdings_add(archive, 1, archive->epoch.floor, err);
+	rc = sc_holdings_add(archive, 1, expired_end(archive), err);
 	for (size_t i = 0; rc == 0 && i < unseen->count; i++)
 		rc = sc_ranges_add(&lost, unseen->items[i].first, unseen->items[i].last + 1, err);
 	archive->unsaved |= archive->relocated || record->unchecked || start != record->start ||
@@ -101,7 +111,7 @@ static bool has_offset(const struct sc_archive *archive, uint64_t offset)
 
 /* This log verified ITEM from offset AT on, and its own file of that name has the same size. */
 static bool is_verified(const struct sc_archive *archive, const struct sc_archive_item *item,
-			uint64_t at)
+			uint64_t at, bool trims)
 {
 	const struct sc_sealed own = { .first = item->first, .last = item->last };
 	char path[PATH_MAX];
@@ -109,6 +119,9 @@ static bool is_verified(const struct sc_archive *archive, const struct sc_archiv
 
 	if (item->unseen || sc_ranges_reach(&archive->record.held, at) <= item->last)
 		return false;
+	/* A repair may change the file's size. A trim cannot upload it, but the gate compares the rows. */
+	if (trims && !item->resized)
+		return true;
 	sc_log_segment_path(archive->log, &own, path);
 	return sc_archive_observes(archive) || stat(path, &st) < 0
 		       ? !item->resized
@@ -116,7 +129,7 @@ static bool is_verified(const struct sc_archive *archive, const struct sc_archiv
 }
 
 /* The offset after the object that has offset AT; AT if there is none. */
-static uint64_t skip_archived(const struct sc_archive *archive, uint64_t at, bool shipped)
+static uint64_t skip_archived(const struct sc_archive *archive, uint64_t at, bool trims)
 {
 	const struct sc_archive_items *ships = &archive->ships;
 	size_t i = sc_archive_item_of(archive, at),
@@ -127,18 +140,17 @@ static uint64_t skip_archived(const struct sc_archive *archive, uint64_t at, boo
 	/* The record is enough to skip an upload. The gate unfolds the page before any deletion. */
 	if (has_offset(archive, at) && archive->items[i].folded)
 		return MIN(sc_ranges_reach(&archive->record.held, at), archive->items[i].last + 1);
-	if (has_offset(archive, at) && is_verified(archive, &archive->items[i], at))
+	if (has_offset(archive, at) && is_verified(archive, &archive->items[i], at, trims))
 		return archive->items[i].last + 1;
-	return shipped && j < ships->count && ships->items[j].first <= at ? ships->items[j].last + 1
-									  : at;
+	return trims && j < ships->count && ships->items[j].first <= at ? ships->items[j].last + 1
+									: at;
 }
 
-uint64_t sc_holdings_extent(const struct sc_archive *archive, uint64_t at, uint64_t end,
-			    bool shipped)
+uint64_t sc_holdings_extent(const struct sc_archive *archive, uint64_t at, uint64_t end, bool trims)
 {
 	/* What went there after a take-over may count for nothing. */
 	while (at < end && archive->role != SC_ROLE_DEPOSED) {
-		uint64_t next = skip_archived(archive, at, shipped);
+		uint64_t next = skip_archived(archive, at, trims);
 
 		if (next == at)
 			next = skip_unassigned(archive->log, at);

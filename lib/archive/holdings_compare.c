@@ -477,6 +477,14 @@ static bool is_writer(const struct search *s, uint64_t recorded_end)
 	       state.last_offset < sc_archive_status_shipped(archive);
 }
 
+/* The end of the log's rows that it has seen archived. A copy also records its original's later ones. */
+static uint64_t own_recorded_end(const struct search *s)
+{
+	const struct sc_archive_record *record = &s->archive->record;
+
+	return record->epoch ? record->end : MIN(record->end, s->log.next_offset);
+}
+
 int sc_holdings_compare(struct sc_archive *archive, bool distrust, struct sc_fork *ret_fork,
 			struct sc_err *err)
 {
@@ -505,6 +513,6 @@ int sc_holdings_compare(struct sc_archive *archive, bool distrust, struct sc_for
 		ret_fork->offset = common;
 	ret_fork->log = s.log;
 	ret_fork->is_foreign = !s.has_common && s.log.floor > 1 &&
-			       ret_fork->offset < MAX(archive->record.end, s.log.floor);
+			       ret_fork->offset < MAX(own_recorded_end(&s), s.log.floor);
 	return 0;
 }

@@ -137,6 +137,15 @@ static int first_waiting(struct sc_log *log, const struct sc_archive_record *rec
 	return rc;
 }
 
+/* A replica may have rows that the owner had deleted before it archived any. No piece has those. 1, 0. */
+static int first_before_archive(struct sc_log *log, const struct sc_archive_record *record,
+				struct sc_log_point *ret_point, struct sc_err *err)
+{
+	const int rc = first_waiting(log, record, 0, ret_point, err);
+
+	return rc == 1 ? ret_point->offset < record->start : rc;
+}
+
 static int fill_status(struct sc_log *log, struct sc_archive_record *record,
 		       struct sc_archive_status *status, struct sc_err *err)
 {
@@ -161,6 +170,8 @@ static int fill_status(struct sc_log *log, struct sc_archive_record *record,
 		status->problem = SC_CAUSE_TAKEN_OVER;
 	if (record->epoch && strcmp(sc_archive_record_name(record), sc_log_name(log)) != 0)
 		status->problem = SC_CAUSE_RENAMED;
+	if (rc == 0 && saved[SHIPPED_NEXT] && sc_log_store(log))
+		rc = first_before_archive(log, record, &first, err);
 	if (rc == 0)
 		rc = first_waiting(log, record, saved[SHIPPED_NEXT], &first, err);
 	if (rc == 1) {

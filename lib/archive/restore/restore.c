@@ -307,7 +307,15 @@ static int burn(struct sc_restore *r, struct sc_err *err)
 	return publish_burn(r, &now, err);
 }
 
-/* The objects that stay in the archive were not read, so the former owner's findings still stand. */
+/* The former owner's finding may be about a larger file of its own, of which ITEM is an intact part. */
+static bool is_intact(struct sc_restore *r, const struct sc_archive_item *item)
+{
+	struct sc_err ignored;
+
+	return !item->folded && sc_archive_verify_item(&r->archive, *item, &ignored) == 0;
+}
+
+/* The objects that stay in the archive were not fetched, so the former owner's findings still stand. */
 static int inherit_damage(struct sc_restore *r, struct sc_err *err)
 {
 	struct sc_losses losses = { .latest_us = 0 };
@@ -321,7 +329,7 @@ static int inherit_damage(struct sc_restore *r, struct sc_err *err)
 	for (size_t i = 0; rc == 0 && i < r->archive.count; i++) {
 		const struct sc_archive_item *item = &r->archive.items[i];
 
-		if (sc_ranges_overlap(found, item->first, item->last + 1))
+		if (sc_ranges_overlap(found, item->first, item->last + 1) && !is_intact(r, item))
 			rc = sc_ranges_add(&damage.found[SC_RETAIN_ARCHIVE], item->first,
 					   item->last + 1, err);
 		else if (sc_ranges_reach(accepted, item->first) > item->last)
@@ -373,10 +381,10 @@ static int finish(struct sc_restore *r, struct sc_err *err)
 		rc = sc_holdings_save(archive, err);
 	if (rc == 0)
 		rc = fetch_records(r, err);
-	if (rc == 0)
-		rc = inherit_damage(r, err);
 	if (rc == 0) /* the archive's record of losses may be damaged, or older than a hole */
 		rc = sc_archive_losses_survey(archive, SC_LOSS_UNEXPLAINED, err);
+	if (rc == 0)
+		rc = inherit_damage(r, err);
 	if (rc == 0 && !r->o->copy)
 		rc = sc_archive_fence(archive, err); /* nobody replaced us meanwhile */
 	return rc < 0 ? rc : sc_build_commit(r->build, err);

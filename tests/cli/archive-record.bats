@@ -1,0 +1,89 @@
+#!/usr/bin/env bats
+# What a log knows of its archive stays true after a repair or a restore, and in a backup or a replica.
+# shellcheck disable=SC2030,SC2031,SC2154 # bats and damage.bash set the variables
+
+load ../lib/common
+load damage
+
+setup() { damage_setup; }
+teardown() { sc_teardown; }
+
+create_replicated() {
+	[[ -f ${SC_SLATEDB:-} ]] || skip "SlateDB is missing; run make slatedb"
+	mkdir bucket
+	store=file://$PWD/bucket
+	sc-log create t --store "$store"
+}
+
+@test "a trim accepts the archived copy of a segment whose repair changed its size" {
+	three
+	rm "$(segment t 1001)"
+	sc-seal t --level 1
+	[[ $(stat -c %s "$(segment t 1001)") != "$(stat -c %s "$(segment A/t 1001)")" ]]
+	cp "$(segment A/t 1001)" intact
+	flip "$(segment A/t 1001)"
+	run -79 sc-log trim t --before 2001
+	cp intact "$(segment A/t 1001)"
+	sc-log trim t --before 2001
+	whole 3000
+}
+
+@test "a restore does not blame an intact object for the lost host's damaged file" {
+	three
+	sc-seal t --archive A --keep-archive 1B
+	sc-seal t --compact
+	flip "$(segment t 1)"
+	run -65 sc-seal t --archive A --scrub 0
+	run -65 add 3001 4000
+	rm -r t
+	sc-log restore -q t --archive A --keep-local 1B
+	sc-log check t
+	sc-catchup t --payload | cmp - <(seq 2001 4000)
+}
+
+@test "a backup stays usable after its rows have expired from the archive" {
+	three
+	sc-log trim t --before 1001
+	mkdir backup
+	sc-log backup t backup/t
+	add 3001 4000 --keep-archive 1B
+	sc-seal backup/t --scrub 0
+	sc-seal backup/t --scrub 0
+	sc-catchup backup/t --payload | cmp - <(seq 1001 3000)
+}
+
+@test "shipped rows do not hide a replica's unarchived rows before the archive's first" {
+	create_replicated
+	sc-seal t --archive A
+	seq 3 | sc-log append -q t --store "$store"
+	sc-log replicate --once other/t --store "$store"
+	sc-seal t --force
+	sc-log trim t --before 4 --drop-unarchived
+	seq 4 6 | sc-log append -q t --store "$store"
+	sc-seal t --force --archive A
+	seq 7 9 | sc-log append -q t --store "$store"
+	sc-seal t --ship --archive A
+	sc-log replicate --once other/t --store "$store"
+	sc-seal other/t --archive A
+	sc-log check t --json | jq -e '.unarchived_rows == 0'
+	run sc-log check other/t --json
+	jq -e '.unarchived_rows >= 3' <<<"$output"
+}
+
+@test "a store that was put back keeps new rows at offsets that have expired from the archive" {
+	create_replicated
+	cp -a bucket older
+	for _ in 1 2; do
+		seq 10 | sc-log append -q t --store "$store"
+		sc-seal t --force --archive A --keep-archive 1B
+	done
+	rm -r t bucket
+	mv older bucket
+	echo 1 | sc-log append -q t --store "$store"
+	sc-log replicate --once other/t --store "$store"
+	sc-seal t --archive A
+	seq 2 5 | sc-log append -q t --store "$store"
+	sc-log append -q t --store "$store" --keep-store 0s </dev/null
+	sc-log replicate --once other/t --store "$store"
+	has_rows other/t 5
+}
