@@ -88,7 +88,7 @@ def audit_reader(world: World, command: str, view: View, log: Log | None = None)
         world.fault("silent", f"{command} did not name the lost rows {spans(view.lost)}; {result}")
     if log:
         findings.audit_named(world, log, result)
-    audit_advice(world, command, result, view.at_hand)
+    audit_advice(world, command, result, view.at_hand & set(view.history))  # a replica may lag behind its archive
     unread = view.owed & view.at_hand - set(rows)
     for wanted, run in itertools.groupby(view.history, unread.__contains__):
         if wanted:

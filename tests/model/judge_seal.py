@@ -394,7 +394,10 @@ class Seal(Deleting, commands=("sc-seal",)):
         if not oldest or self.path and (self.unverified(oldest) or not archive.stream or "vault" in self.world.full_disks):
             return
         count = self.command.options.get("--keep-rows")
-        surplus = count and len(local.sealed - local.journaled - oldest) >= int(count)  # a full disk can leave rows in both
+        counted = local.sealed - local.journaled  # a full disk can leave rows in both
+        if not self.command.has("--force") and self.archive.unreadable & self.local.journaled:
+            counted &= self.local.sealed  # a segment that was sealed to repair the archive counts from the next run on
+        surplus = count and len(counted - oldest) >= int(count)
         if surplus or self.is_overdue(result, "--keep-local", oldest, last_copy=not oldest <= archive.rows):
             self.fault("not-freed", f"kept the rows {spans(oldest)}")
 
