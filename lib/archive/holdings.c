@@ -270,7 +270,7 @@ static int trim(void *log, uint64_t next, struct sc_err *err)
 /* Has the next sc-seal verify the damaged or missing objects at these offsets. */
 static void hint_damage(const struct sc_archive *archive, uint64_t first, uint64_t next)
 {
-	if (archive->damaged.count || archive->outdated)
+	if (archive->damaged.count || archive->suspects.count || archive->outdated)
 		sc_damage_hint(archive->log, SC_RETAIN_ARCHIVE, first, next);
 }
 

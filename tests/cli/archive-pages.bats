@@ -237,3 +237,13 @@ age_head() {
 	wait_for test -e metrics
 	has_rows 1 8 A/t
 }
+
+@test "a trim that meets a truncated segment of a page has the next run repair it" {
+	grow 7
+	: >"$(segment 3)"
+	run -79 sc-log trim t --before 9
+	[[ $output == *'archive them with sc-seal --force --archive'* ]]
+	sc-seal t --force -A A
+	sc-log trim t --before 9
+	has_rows 1 14 A/t
+}
