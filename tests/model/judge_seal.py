@@ -39,6 +39,10 @@ class Deleting(Judge):
         copies = self.archive.rows & (self.log.verified if self.log.store else self.log.archiving.confirmed)
         if not self.log.store:  # it compares the segments of another copy once it has sealed their rows
             copies -= self.archive.sealed & self.local.journaled - self.local.sealed
+        if not self.log.store and self.local.archive and not self.world.local(self.log).epoch:
+            # A backup or trial copy does not count what its original has archived since.
+            held = files.load(f"{self.log.path}/archive.json").get("held", [])
+            copies = {row for row in copies if any(first <= row.offset < end for first, end in held)}
         return {row for row in rows if row not in copies and row.offset >= self.archive.floor}
 
     def within_limit(self, row: Row, last_copy: bool = False) -> bool:
