@@ -476,8 +476,11 @@ int sc_holdings_write(struct sc_archive *archive, struct sc_err *err);
 struct sc_fork {
 	uint64_t offset;          /* from here on the archive has rows that are not the log's; 0: none */
 	bool is_foreign;          /* nor are its rows below the log's floor */
+	bool is_unproven;         /* they may be the log's, which has lost all that could show it */
 	struct sc_log_state log;  /* when they were compared */
 };
+/* The offset from which the archive may have rows of an original, if the log is an older copy. */
+uint64_t sc_holdings_known_end(const struct sc_archive_record *record);
 /* DISTRUST: the record is not about this archive. SC_E_NOLOG or SC_E_REFUSED: it must be listed again. */
 int sc_holdings_compare(struct sc_archive *archive, bool distrust, struct sc_fork *ret_fork, struct sc_err *err);
 /* Reads the rows of ITEM from both. 1: they are the same; 0: the log cannot tell, or they differ from

@@ -29,6 +29,7 @@ struct search {
 static enum likeness differs(struct search *s, uint64_t offset)
 {
 	s->fork->offset = offset;
+	s->fork->is_unproven = false;
 	return DIFFERENT;
 }
 
@@ -159,14 +160,63 @@ static int compare_damaged(struct search *s, const struct sc_archive_item *item)
 	return differs(s, s->log.next_offset);
 }
 
+uint64_t sc_holdings_known_end(const struct sc_archive_record *record)
+{
+	/* A backup's `end` follows the uploads of its original. */
+	return record->backup_next && !record->epoch ? record->backup_next : record->end;
+}
+
 /* The log has no record of ITEM, so it may be an older copy of the one that wrote it. */
 static bool may_be_of_original(const struct search *s, const struct sc_archive_item *item)
 {
 	const struct sc_archive_record *record = &s->archive->record;
 
-	if (sc_log_store(s->archive->log) || item->last < MAX(record->end, record->backup_next))
+	if (sc_log_store(s->archive->log) || item->last < sc_holdings_known_end(record))
 		return false;
 	return record->backup_next || is_own(s, item);
+}
+
+static bool was_shipped(const struct search *s, const struct sc_archive_item *item)
+{
+	return item->last < sc_archive_status_shipped(s->archive);
+}
+
+/* Whether the log cannot read the rows at the end of ITEM, and has no later row to compare instead. */
+static bool ends_in_last_hole(const struct search *s, const struct sc_archive_item *item)
+{
+	struct sc_log *log = s->archive->log;
+	const uint64_t next = item->last + 1;
+	const bool may_precede_skip = item->last < sc_settings_of(log)->next;
+	struct sc_archive_state state;
+
+	sc_archive_state(s->archive, &state);
+	if (item->last < state.last_offset && !s->fork->is_unproven)
+		return false;
+	if (may_precede_skip || next >= s->log.next_offset)
+		return false;
+	return sc_hole_end(log, item->last) && sc_hole_end(log, next);
+}
+
+/*
+ * ITEM ends with HASH, and the log cannot read its own rows at those offsets. Only its next file can show
+ * whose rows ITEM has. If that is lost too, they must not fill the hole.
+ */
+static enum likeness compare_in_hole(struct search *s, const struct sc_archive_item *item,
+				     const struct sc_hash *hash)
+{
+	const uint64_t first = MAX(item->first, s->log.floor);
+	int chain;
+
+	if (!may_be_of_original(s, item))
+		return UNKNOWN;
+	chain = sc_blocks_compare_after(s->archive->log, item->last, hash);
+	if (chain == SC_CHAIN_BROKEN)
+		return differs(s, first);
+	if (chain == SC_CHAIN_SAME || was_shipped(s, item) || !ends_in_last_hole(s, item))
+		return UNKNOWN;
+	differs(s, first);
+	s->fork->is_unproven = true;
+	return DIFFERENT;
 }
 
 /* How many rows were appended below OFFSET. An append meanwhile can only raise the result. */
@@ -221,9 +271,8 @@ static int compare_segment(struct search *s, size_t i, struct sc_err *err)
 	if (has_proof && strcmp(proof.hash, lines) == 0)
 		return SAME;
 	rc = compare_rows(s, &item, err);
-	if (rc == UNKNOWN && may_be_of_original(s, &item) &&
-	    sc_blocks_breaks_after(log, item.last, &ends.chain))
-		return differs(s, MAX(item.first, s->log.floor));
+	if (rc == UNKNOWN)
+		rc = compare_in_hole(s, &item, &ends.chain);
 	if (rc == UNKNOWN && overfills_hole(s, &item, ends.rows_after))
 		return differs(s, MAX(item.first, s->log.floor));
 	/* The hashes of the same offsets differ, so damage only hides where the rows do. */
@@ -249,18 +298,6 @@ static bool is_in_journal(struct sc_archive *archive, const struct sc_archive_it
 	return rc == 0;
 }
 
-/* ITEM ends with HASH, and the log cannot read its own rows at those offsets. */
-static bool is_piece_of_original(const struct search *s, const struct sc_archive_item *item,
-				 const struct sc_hash *hash)
-{
-	/* The anchor that follows a damaged journal need not have the hash of its last block. */
-	const bool was_sealed = item->last < s->log.sealed_next;
-	const bool was_shipped = item->last < sc_archive_status_shipped(s->archive);
-
-	return was_sealed && !was_shipped && may_be_of_original(s, item) &&
-	       sc_blocks_breaks_after(s->archive->log, item->last, hash);
-}
-
 static int compare_piece(struct search *s, struct sc_archive_item item, struct sc_err *err)
 {
 	struct sc_hash hash;
@@ -279,8 +316,9 @@ static int compare_piece(struct search *s, struct sc_archive_item item, struct s
 	if (item.last < s->log.floor)
 		return compare_join(s, &item, chain);
 	rc = compare_rows(s, &item, err);
-	if (rc == UNKNOWN && is_piece_of_original(s, &item, &hash))
-		return differs(s, MAX(item.first, s->log.floor));
+	/* The anchor that follows a damaged journal need not have the hash of its last block. */
+	if (rc == UNKNOWN && item.last < s->log.sealed_next && !was_shipped(s, &item))
+		return compare_in_hole(s, &item, &hash);
 	return rc;
 }
 

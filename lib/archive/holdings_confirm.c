@@ -315,6 +315,11 @@ int sc_holdings_refuse_fork(const struct sc_archive *archive, const struct sc_fo
 		sc_err_set(err, SC_E_REFUSED, TRIED,
 			   "'%s' has rows up to offset %" PRIu64 ", which this log does not have%s",
 			   archive->url, last, differs);
+	else if (fork->is_unproven)
+		sc_err_set(err, SC_E_DATA, TRIED,
+			   "'%s' may have another copy's rows from offset %" PRIu64
+			   " on: this log has no record of them, and cannot read its own",
+			   archive->url, fork->offset);
 	else
 		sc_err_set(err, SC_E_DATA, TRIED,
 			   "'%s' differs from this log from offset %" PRIu64 " on", archive->url,
@@ -484,7 +489,7 @@ static bool find_fork_below_log(struct sc_archive *archive, struct sc_fork *ret_
  */
 static uint64_t common_end(const struct sc_archive *archive, const struct sc_fork *fork)
 {
-	const uint64_t recorded = MAX(archive->record.end, archive->record.backup_next);
+	const uint64_t recorded = sc_holdings_known_end(&archive->record);
 	const uint64_t known = MAX(recorded, sc_settings_of(archive->log)->floor.offset);
 
 	if (fork->offset > known && sc_hole_end(archive->log, fork->offset - 1))

@@ -203,12 +203,12 @@ static int compare_start(struct sc_log *log, uint64_t rows_before, uint64_t last
 	return block.first == last + 1 ? SC_CHAIN_BROKEN : SC_CHAIN_NO_ROW;
 }
 
-bool sc_blocks_breaks_after(struct sc_log *log, uint64_t last, const struct sc_hash *hash)
+int sc_blocks_compare_after(struct sc_log *log, uint64_t last, const struct sc_hash *hash)
 {
 	struct sc_log_point next;
+	const int rc = sc_log_locate(log, last + 1, &next, NULL);
 
-	return sc_log_locate(log, last + 1, &next, NULL) >= 0 &&
-	       compare_start(log, next.rows, last, hash, NULL) == SC_CHAIN_BROKEN;
+	return rc < 0 ? rc : compare_start(log, next.rows, last, hash, NULL);
 }
 
 static int compare_once(struct sc_log *log, uint64_t last, const struct sc_hash *hash,

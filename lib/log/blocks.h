@@ -39,8 +39,8 @@ enum sc_chain {
 };
 /* Compares HASH, that of the block which ends with row LAST in another copy, with the log's chain. */
 int sc_blocks_compare(struct sc_log *log, uint64_t last, const struct sc_hash *hash, struct sc_err *err);
-/* Whether a file begins right after row LAST, which may be unreadable, and does not follow HASH. */
-bool sc_blocks_breaks_after(struct sc_log *log, uint64_t last, const struct sc_hash *hash);
+/* The same by the file that begins right after row LAST, which may be unreadable. Negative if that is too. */
+int sc_blocks_compare_after(struct sc_log *log, uint64_t last, const struct sc_hash *hash);
 /* Whether PREV, the hash before a file with ROWS_BEFORE earlier rows, only stands in for one that was lost. */
 bool sc_blocks_chain_restarts(const struct sc_log *log, uint64_t rows_before, const struct sc_hash *prev);
 /* Whether BLOCK is an anchor with such a hash, and begins exactly at NEXT, so that no row is missing before it. */

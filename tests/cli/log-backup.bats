@@ -418,6 +418,59 @@ has_new_row_after() { # ROWS
 	refuses 65 diverged job
 }
 
+lose_own_rows() { # of the copy, from 101 to beyond the archive's end
+	put_back copy
+	add 101 250 new
+	sc-seal t --force
+	rm t/sealed/*101-*
+	add 251 252 new
+	run -65 sc-catchup t --from 101
+	[[ $output != *'[101,'* ]]
+}
+
+@test "nor if its hole extends beyond the archive's end" {
+	rounds old 1
+	cp -a t copy
+	rounds old 2
+	lose_own_rows
+	refuses 65 diverged job
+	[[ $stderr == *"may have another copy's rows from offset 101 on"* ]]
+	run -1 follow_advice
+	job
+	[[ $(count t old) == 200 && $(sc-log read t.old --from 251 | wc -l) == 2 ]]
+}
+
+@test "nor if its hole extends beyond the shipped rows" {
+	rounds old 1
+	cp -a t copy
+	add 101 200 old
+	sc-seal t --archive ar --ship
+	lose_own_rows
+	refuses 65 diverged job
+	mkdir moved
+	run -65 sc-seal t --archive moved --move-archive
+	sc-seal t --archive moved --accept-loss
+	run ! sc-catchup t
+	[[ $output == *'[100,'* && $output != *'[101,'* ]]
+}
+
+@test "nor if it has seen the original's uploads while it was a backup" {
+	rounds old 1
+	sc-log backup t copy
+	rounds old 2
+	sc-seal copy --scrub 0
+	lose_own_rows
+}
+
+@test "a hole that extends beyond the archive's end gets the rows that the log has archived itself" {
+	rounds old 1 2
+	add 201 250
+	sc-seal t --force
+	rm t/sealed/*
+	run -65 sc-seal t --archive ar
+	[[ $(sc-log read t --from 101 --to 200 | wc -l) == 100 ]]
+}
+
 @test "after the return to a backup, the archive reports its missing end until that is uploaded again" {
 	rounds old 1 2
 	sc-log backup t copy

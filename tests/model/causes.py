@@ -70,6 +70,7 @@ def of_archive(world: World, log: Log, archive: ArchiveFiles) -> Causes:
         causes.add("ahead" if leads_to(end, archive.tip) else "diverged", binding=must_refuse)
     causes.add("ahead", not leads_to(archive.tip, log.tip))
     causes.add("diverged", is_forked(log) and not leads_to(archive.tip, log.tip) and not leads_to(log.tip, archive.tip))
+    causes.add("diverged", not log.store and has_unprovable_end(world, log, archive))
     if archive.owner != local.owner:
         # An earlier epoch is an older copy, and no owner is an interrupted take-over.
         causes.add("taken_over", binding=not log.store and archive.owner and archive.epoch >= local.epoch)
@@ -97,6 +98,12 @@ def hides_fork(log: Log, local: files.LogFiles, archive: ArchiveFiles) -> bool:
     """No archived row of the other timeline is readable, and the log has rows of its own for all those offsets."""
     own = set(log.history)
     return archive.rows <= own and {row.offset for row in archive.unreadable - own} <= {row.offset for row in local.rows}
+
+
+def has_unprovable_end(world: World, log: Log, archive: ArchiveFiles) -> bool:
+    """The log has never seen the archive's last row there, and can read neither its own copy nor the next row."""
+    damaged = damaged_rows(world, log)
+    return archive.tip in damaged - log.archiving.confirmed and any(row.parent is archive.tip for row in damaged)
 
 
 def has_clone(world: World, log: Log) -> bool:
