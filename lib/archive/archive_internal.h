@@ -467,8 +467,8 @@ int sc_archive_unship(struct sc_archive *archive, struct sc_err *err);
 /* Records [FIRST, NEXT) as held. */
 int sc_holdings_add(struct sc_archive *archive, uint64_t first, uint64_t next, struct sc_err *err);
 /* The first offset from FROM on, up to END, whose row neither has expired nor is in a segment that was
- * compared at some time. With SHIPPED, pieces count too. */
-uint64_t sc_holdings_extent(const struct sc_archive *archive, uint64_t from, uint64_t end, bool shipped);
+ * compared at some time. With TRIMS, pieces count too, and the local file may have another size. */
+uint64_t sc_holdings_extent(const struct sc_archive *archive, uint64_t from, uint64_t end, bool trims);
 /* Writes the record, with this archive's URL. */
 int sc_holdings_write(struct sc_archive *archive, struct sc_err *err);
 
