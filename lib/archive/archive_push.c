@@ -427,6 +427,8 @@ static bool is_offset_gap(struct sc_archive *archive, const struct sc_archive_it
 		return false;
 	if (i == archive->count || archive->items[i].folded || (i && archive->items[i - 1].folded))
 		return false;
+	if (archive->items[i].first < row.offset) /* the archive has objects within the skip */
+		return false;
 	return sc_archive_has_rows_between(archive, i, &ignored) == 0;
 }
 
