@@ -87,6 +87,7 @@ struct sc_schedule {
 	int64_t pass_ms, ship_ms;       /* when a watcher next requests rounds, and shipments */
 	int64_t inspected_us;
 	int64_t updated_us;  /* of the oldest update that is not published; 0: none */
+	bool has_stalled;    /* from then on, a single run also publishes before its end */
 	struct sc_err fatal; /* of `report` */
 };
 

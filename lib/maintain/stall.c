@@ -25,7 +25,7 @@ void sc_schedule_updated(struct sc_schedule_entry *e)
 
 	sc_outcome_record(e);
 	s->hooks.updated(e);
-	if (!s->updated_us && (s->round.watch || e->stalled_us))
+	if (!s->updated_us && (s->round.watch || s->has_stalled))
 		s->updated_us = sc_mono_us();
 }
 
@@ -58,6 +58,7 @@ static void inspect_watch(struct sc_schedule_entry *e, const struct sc_store_wat
 		sc_stall_describe(e, watch, &e->stall);
 		e->stalled_us = sc_mono_us();
 		e->stall_of = of;
+		e->schedule->has_stalled = true;
 		sc_phase_request(e, SC_DUE_ROUND); /* the hang may have come before the sealing */
 		e->schedule->round.store.warn(&e->stall);
 		sc_schedule_updated(e);

@@ -128,6 +128,12 @@ note() { echo "# $1: $(((${EPOCHREALTIME/./} - begun) / 1000)) ms" >&3; }
 	touch hang
 	ulimit -n 64
 	hanging run "$PWD/ar/a/*" data -A ar --force --json --metrics-file m.prom
+	wait_for archived e 3
+	# The lock makes the last logs finish after the metrics of the stall were written.
+	exec {lock}>ar/.sc-lock
+	flock "$lock"
+	wait_for gauge stalled a 1
+	flock -u "$lock"
 	wait_for gauge failed h 0
 	stop run
 	[[ $ended -eq 143 ]]
