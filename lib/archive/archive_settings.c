@@ -208,6 +208,9 @@ int sc_archive_create_settings(struct sc_archive *archive, struct sc_err *err)
 
 	if (rc == 0)
 		rc = create_both(archive, sc_bytes_span(&text), err);
+	/* A copy that has claimed the archive meanwhile deletes unfinished uploads. */
+	if (rc == SC_E_NOLOG)
+		rc = create_both(archive, sc_bytes_span(&text), err);
 	sc_bytes_done(&text);
 	return rc == SC_E_BUSY ? 0 : rc;
 }
