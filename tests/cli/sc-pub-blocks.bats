@@ -193,10 +193,10 @@ stored() { [[ $(sc-log read "$1" | wc -l) -ge $2 ]]; }
 	sc-log create t
 	printf '{"pad":"%01000d"}\n' {1..1500} >rows
 	serve server --publish --max-memory 9M t
-	peer link python3 "$SC_TESTS/cli/slow_link.py" "$port" 300000
+	peer link python3 "$SC_TESTS/cli/slow_link.py" "$port" 100000
 	for i in {1..12}; do
 		cp rows "pub$i.in"
-		start "pub$i" sc-pub -q --idle 3s --retry 0 "$url/t"
+		start "pub$i" sc-pub -q --idle 9s --retry 0 "$url/t"
 	done
 	for i in {1..12}; do
 		await "pub$i"
