@@ -6,6 +6,7 @@
 #include "base/file.h"
 #include "base/hex.h"
 #include "archive/restore/restore.h"
+#include "log/hole.h"
 #include "log/seal/damage.h"
 #include "log/seal/seal.h"
 #include "sc-log.h"
@@ -156,11 +157,45 @@ static void warn_of_holes(const char *path)
 	sc_log_close(log);
 }
 
+/* OFFSET, or if the log at PATH has damaged rows there, the offset after them. */
+static uint64_t skip_damage(const char *path, uint64_t offset)
+{
+	struct sc_log *log = NULL;
+	uint64_t end;
+
+	if (sc_log_open(path, SC_LOG_READ, &log, NULL) < 0)
+		return offset;
+	while ((end = sc_hole_end(log, offset)) > offset)
+		offset = end;
+	sc_log_close(log);
+	return offset;
+}
+
+static int report_fork(const struct sc_restore_report *r, const char *path)
+{
+	const uint64_t from = skip_damage(r->backup, r->fork);
+	struct sc_err warning;
+	char damage[80] = "";
+
+	if (from > r->fork)
+		snprintf(damage, sizeof(damage), ", and those up to %llu are damaged or missing",
+			 (ull)(from - 1));
+	sc_err_set(&warning, SC_E_PARTIAL, "restored the archive's rows, not those of",
+		   "its rows from offset %llu on are not in the archive%s", (ull)r->fork, damage);
+	sc_err_on(&warning, "backup", r->backup);
+	sc_err_next(&warning,
+		    "to add %s with new offsets, run: sc-log read %s --from %llu | sc-log append "
+		    "-q --pairs%s %s",
+		    damage[0] ? "any later ones" : "them", SC_WORD(r->backup), (ull)from,
+		    has_schema(path) ? " --evolve" : "", SC_WORD(path));
+	sc_err_cause(&warning, SC_CAUSE_DIVERGED);
+	sc_say_err(SC_ERROR, &warning);
+	return sc_code_status(SC_E_PARTIAL);
+}
+
 /* Returns the exit status. */
 static int report_leftovers(const struct sc_restore_report *r, const char *path)
 {
-	struct sc_err warning;
-
 	if (r->from_backup)
 		warn_of_holes(path);
 	if (r->reverted)
@@ -171,19 +206,7 @@ static int report_leftovers(const struct sc_restore_report *r, const char *path)
 	if (!r->fork && !r->from_backup)
 		sc_say(SC_NOTICE, "the archive had later rows, so the backup '%s' was not used",
 		       r->backup);
-	if (!r->fork)
-		return 0;
-	sc_err_set(&warning, SC_E_PARTIAL, "restored the archive's rows, not those of",
-		   "its rows from offset %llu on are not in the archive", (ull)r->fork);
-	sc_err_on(&warning, "backup", r->backup);
-	sc_err_next(&warning,
-		    "to add them with new offsets, run: sc-log read %s --from %llu | sc-log append "
-		    "-q --pairs%s %s",
-		    SC_WORD(r->backup), (ull)r->fork, has_schema(path) ? " --evolve" : "",
-		    SC_WORD(path));
-	sc_err_cause(&warning, SC_CAUSE_DIVERGED);
-	sc_say_err(SC_ERROR, &warning);
-	return sc_code_status(SC_E_PARTIAL);
+	return r->fork ? report_fork(r, path) : 0;
 }
 
 static int report_incomplete(const char *path, const struct sc_err *hole, struct sc_err *err)

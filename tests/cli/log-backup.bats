@@ -435,9 +435,11 @@ lose_own_rows() { # of the copy, from 101 to beyond the archive's end
 	lose_own_rows
 	refuses 65 diverged job
 	[[ $stderr == *"may have another copy's rows from offset 101 on"* ]]
-	run -1 follow_advice
+	run -1 --separate-stderr follow_advice
+	[[ $stderr == *'those up to 250 are damaged or missing'* ]]
+	advice=$stderr follow_advice
 	job
-	[[ $(count t old) == 200 && $(sc-log read t.old --from 251 | wc -l) == 2 ]]
+	[[ $(count t old) == 200 && $(count t new) == 2 ]]
 }
 
 @test "nor if its hole extends beyond the shipped rows" {
