@@ -477,6 +477,37 @@ static bool find_fork_by_count(struct sc_archive *archive, struct sc_fork *ret_f
 	return true;
 }
 
+/*
+ * A replica that ends before ARCHIVE begins seems to lag, and its rows seem to have expired there. But
+ * times never decrease, so it has another history if its last row is newer than the archive's first.
+ */
+static bool find_fork_by_order(struct sc_archive *archive, struct sc_fork *ret_fork)
+{
+	struct sc_log_state log;
+	struct sc_err ignored;
+	int64_t archived_us;
+	uint64_t first, newer;
+
+	if (!sc_log_store(archive->log) || !sc_archive_observes(archive) || !archive->count)
+		return false;
+	if (sc_log_state(archive->log, &log, &ignored) < 0 || !log.rows)
+		return false;
+	first = MAX(archive->items[0].first, archive->epoch.floor);
+	if (log.first_offset >= archive->epoch.floor || log.last_offset >= first)
+		return false;
+	if (sc_archive_find_row(archive, first, &first, &archived_us, &ignored) != 1 ||
+	    log.last_us <= archived_us)
+		return false;
+	/* The replica may lack a correction of its times that the archive has. */
+	(void)sc_archive_read_id(archive, &ignored);
+	if (sc_time_fixed(&archive->time_fixes, log.last_offset, log.last_us) <= archived_us)
+		return false;
+	if (sc_log_offset_at(archive->log, archived_us + 1, &newer, &ignored) < 0)
+		newer = log.last_offset;
+	*ret_fork = (struct sc_fork){ .offset = newer, .log = log };
+	return true;
+}
+
 /* For a replica that has no row in common with ARCHIVE. */
 static bool find_fork_below_log(struct sc_archive *archive, struct sc_fork *ret_fork)
 {
@@ -502,7 +533,7 @@ int sc_holdings_find_fork(struct sc_archive *archive, bool distrust, struct sc_f
 {
 	int rc = 0;
 
-	if (!find_fork_below_log(archive, ret_fork))
+	if (!find_fork_below_log(archive, ret_fork) && !find_fork_by_order(archive, ret_fork))
 		rc = sc_holdings_compare(archive, distrust, ret_fork, err);
 	for (int i = 0; i < ATTEMPTS && (rc == SC_E_NOLOG || rc == SC_E_REFUSED || rc == SC_E_BUSY);
 	     i++) {

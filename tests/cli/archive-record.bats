@@ -70,20 +70,74 @@ create_replicated() {
 	jq -e '.unarchived_rows >= 3' <<<"$output"
 }
 
-@test "a store that was put back keeps new rows at offsets that have expired from the archive" {
-	create_replicated
-	cp -a bucket older
+# Archives 20 more rows, of which only the last 10 stay in the archive.
+expire_rows() {
 	for _ in 1 2; do
 		seq 10 | sc-log append -q t --store "$store"
 		sc-seal t --force --archive A --keep-archive 1B
 	done
+}
+
+expire_rows_and_put_back_store() {
+	cp -a bucket older
+	expire_rows
 	rm -r t bucket
 	mv older bucket
+}
+
+@test "a store that was put back keeps new rows at offsets that have expired from the archive" {
+	create_replicated
 	echo 1 | sc-log append -q t --store "$store"
+	expire_rows_and_put_back_store
+	sc-log replicate --once t --store "$store"
 	sc-log replicate --once other/t --store "$store"
 	sc-seal t --archive A
 	seq 2 5 | sc-log append -q t --store "$store"
 	sc-log append -q t --store "$store" --keep-store 0s </dev/null
 	sc-log replicate --once other/t --store "$store"
 	has_rows other/t 5
+}
+
+@test "rows that are newer than the archive's first do not count as expired" {
+	create_replicated
+	seq 2 | sc-log append -q t --store "$store"
+	expire_rows_and_put_back_store
+	seq 3 5 | sc-log append -q t --store "$store"
+	run -79 sc-seal t --force --archive A --keep-local 1B
+	[[ $output == *"differs from it from offset 3 on"*"--archive NEW --move-archive"* ]]
+	sc-log append -q t --store "$store" --keep-store 0s </dev/null
+	sc-log replicate --once other/t --store "$store"
+	has_rows other/t 5
+	mkdir B
+	sc-seal t --force --archive B --move-archive
+	sc-catchup B/t --payload | cmp - <(seq 5)
+}
+
+@test "a replica that has recorded its archive cannot trim new rows at expired offsets" {
+	create_replicated
+	seq 2 | sc-log append -q t --store "$store"
+	expire_rows_and_put_back_store
+	sc-log replicate --once t --store "$store"
+	sc-seal t --archive A
+	seq 3 5 | sc-log append -q t --store "$store"
+	run -79 sc-log trim t --before 6
+	run -2 sc-log check t
+	mkdir B
+	sc-seal t --force --archive B --move-archive
+	sc-catchup B/t --payload | cmp - <(seq 5)
+	sc-log check t
+}
+
+@test "a store that was put back moves to a new archive before any append, as sc-cluster(7) says" {
+	create_replicated
+	seq 2 | sc-log append -q t --store "$store"
+	sc-seal t --force --archive A
+	sc-log append -q t --store "$store" </dev/null
+	expire_rows_and_put_back_store
+	mkdir B
+	sc-log replicate --once t --store "$store"
+	sc-seal t --archive B --move-archive
+	seq 3 5 | sc-log append -q t --store "$store"
+	sc-seal t --force --archive B
+	sc-catchup B/t --payload | cmp - <(seq 5)
 }

@@ -292,6 +292,19 @@ spoil_store() {
 	[[ $(first_in_store) == 4 ]]
 }
 
+@test "a replica that lacks the correction accepts an archive from which its rows have expired" {
+	replication_setup
+	spoil_store
+	update lagging
+	sc-log migrate --fix-times --store "$store" a/t
+	for row in 4 5; do
+		echo "$row" | lead a
+		sc-seal a/t --force --archive archive --keep-archive 1B
+	done
+	[[ $(sc-catchup archive/t | span) == '[5,5]' ]]
+	sc-seal lagging/t --archive archive
+}
+
 @test "a log whose store is dated in the future moves to a new one, as sc-cluster(7) says" {
 	replication_setup
 	echo 1 | shifted "$YEAR" sc-log append --quiet --create --store "$store" a/t

@@ -106,6 +106,14 @@ def has_unprovable_end(world: World, log: Log, archive: ArchiveFiles) -> bool:
     return archive.tip in damaged - log.archiving.confirmed and any(row.parent is archive.tip for row in damaged)
 
 
+def never_expired(log: Log, archive: ArchiveFiles, rows: set[Row]) -> set[Row]:
+    """Those of a replica's ROWS that have expired offsets, but whose times show that the archive had other rows there."""
+    first = next((row for row in archive.rows if row.offset == archive.floor), None)
+    if not log.store or not first:
+        return set()
+    return {row for row in rows - set(timeline(first)) if row.offset < first.offset and log.stamp(row) > first.stamp}
+
+
 def has_clone(world: World, log: Log) -> bool:
     """A plain copy of a replica archives under the same owner's name, but with hashes of its own."""
     others = [other for other in [*world.logs.values(), *world.backups.values()] if other is not log and other.verified]

@@ -96,6 +96,8 @@ class Deleting(Judge):
             self.check_named(last_copies if self.local.archive else set())
         elif self.found.binding & FOREIGN - self.harmless():
             self.fault("deleted", f"deleted the rows {spans(rows)} in spite of: {', '.join(sorted(self.found.binding))}")
+        elif sound and (newer := causes.never_expired(log, archive, rows)):
+            self.fault("deleted", f"deleted the rows {spans(newer)}, although other rows have expired at those offsets")
         elif log.archive and last_copies:
             self.fault("deleted", f"deleted the rows {spans(last_copies)}, which {log.archive} does not have intact")
             return
