@@ -24,7 +24,7 @@ from appender import Appender
 from audit import audit
 from causes import FOREIGN, JUSTIFIED_BY, LACKING, of_archive, owns_archive
 from judges import perform
-from shell import VALUED, Command, Result
+from shell import VALUED, Command, Result, describe
 from state import Log, World
 
 ONCE = ("--take-over", "--accept-loss", "--new-archive", "--move-archive")
@@ -390,6 +390,13 @@ def is_referred_to_owner(r: Refusal) -> bool:
     return "archive's owner" in r.result.error.get("next", "")
 
 
+def was_reported_beside(second: Refusal, first: Refusal) -> bool:
+    """The FIRST command printed two errors, and the SECOND is the other one, about the file that is damaged in this step."""
+    incident, error = first.world.incident, second.result.error
+    names_file = bool(incident) and incident.damage.path in error.get("object", "")
+    return names_file and second.kind != first.kind and describe(error) in map(describe, first.result.messages)
+
+
 def is_unrelated(second: Refusal, first: Refusal) -> bool:
     """Advice need not foresee a full disk, lost rows, a replica's lag or store, a move's missing source, or retention.
 
@@ -403,7 +410,7 @@ def is_unrelated(second: Refusal, first: Refusal) -> bool:
         return True  # the refused command did not look at the recorded archive, which is the source of a move
     if second.command.name == "sc-seal" and why in ("outdated_limits", "unarchived"):
         return second.kind != first.kind  # it has done what was advised, and only the retention after that is refused
-    if "follow its advice" in first.result.error.get("next", ""):
+    if "follow its advice" in first.result.error.get("next", "") or was_reported_beside(second, first):
         return True
     if second.command.name == "sc-log trim" and "cannot be counted" in first.result.error.get("reason", ""):
         return second.kind != first.kind  # a trim checks its offset before it opens the archive
