@@ -113,6 +113,8 @@ class Restore(Judge, commands=("sc-log restore",)):
         if backup and not self.in_place and (changed := {name for name, _ in contents(backup.path) ^ self.contents}):
             self.fault("deleted", f"changed the backup: {' '.join(sorted(changed))}")
         local = files.LogFiles(path, world.rows)
+        if (reached := world.archive(self.path).reached) > self.archive.reached:
+            world.before_skip[path, reached] = self.archive
         if self.in_place and not local.stream and (aside := sorted(glob.glob(f"{path}.old*"))):
             world.backups[aside[-1]] = world.logs.pop(path).copied_to(aside[-1])  # it failed after moving the backup
         if not local.stream or self.log and (result.status > 1 or not self.in_place):
@@ -148,7 +150,8 @@ class Restore(Judge, commands=("sc-log restore",)):
         world.logs[path] = log
         if self.command.has("--copy"):
             return
-        world.skipped(log, *self.evidence)
+        # A resumed restore keeps the skip that its first attempt chose, and wrote to the archive.
+        world.skipped(log, world.before_skip.pop((path, local.skipped_to), self.archive), *self.evidence[1:])
         if backup and not self.later:  # that is a takeover, which burns no offsets in the archive, so the next one jumps
             return
         for other in world.logs.values():

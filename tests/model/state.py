@@ -205,6 +205,7 @@ class World:
         self.sent: dict[str, int] = {}  # the id of every message that was given to append, and its source offset
         self.assigned: dict[tuple[str, int], list[Row]] = {}  # by stream and offset
         self.highest: Counter[str] = Counter()  # the highest offset that each stream has assigned or skipped to
+        self.before_skip: dict[tuple[str, int], files.Files] = {}  # the archive, by a restore's path and next offset
         self.logs: dict[str, Log] = {}  # those in use, by path
         self.backups: dict[str, Log] = {}  # copies of logs, and logs that were set aside
         self.origins: dict[str, str] = {}  # where each backup was made from
