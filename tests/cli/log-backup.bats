@@ -57,6 +57,14 @@ put_back() { # DIRECTORY
 	run -77 sc-seal drill/t --archive ar
 }
 
+@test "with --jump, the original continues above the restored log's offsets" {
+	rounds old 1
+	sc-log restore -q drill/t --archive ar
+	add 1 5 new drill/t
+	job --take-over --jump 1048576
+	(($(next) > $(next drill/t)))
+}
+
 @test "once the restored log has archived rows, the original can move on with the common history" {
 	rounds old 1 2
 	sc-log restore -q drill/t --archive ar
