@@ -1,6 +1,6 @@
 # What the cluster-*.bats files share: a SeaweedFS for each, and the cases in cluster/.
 
-export BATS_TEST_TIMEOUT=600
+export BATS_TEST_TIMEOUT=${SC_TEST_LIMIT_S:-600}
 
 setup_file() {
 	export SC_CLUSTER_S3=$BATS_FILE_TMPDIR/ready.json

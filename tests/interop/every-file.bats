@@ -8,7 +8,7 @@ load ../lib/common
 load s3mock
 
 # Each case runs some thousand commands.
-export BATS_TEST_TIMEOUT=600
+export BATS_TEST_TIMEOUT=${SC_TEST_LIMIT_S:-600}
 
 setup_file() {
 	make -s -C "$SC_ROOT" install OUT="$SC_BUILD" PREFIX="$BATS_FILE_TMPDIR/prefix" >/dev/null

@@ -6,7 +6,7 @@ load ../lib/common
 load container
 load failures
 
-export BATS_TEST_TIMEOUT=1200 PATH=$PATH:/usr/sbin:/sbin
+export BATS_TEST_TIMEOUT=${SC_TEST_LIMIT_S:-1200} PATH=$PATH:/usr/sbin:/sbin
 
 can_build() { command -v dpkg >/dev/null && [[ -w $SC_BUILD ]]; }
 

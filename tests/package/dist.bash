@@ -4,7 +4,7 @@
 load ../lib/common
 load ../interop/s3mock
 
-export BATS_TEST_TIMEOUT=600
+export BATS_TEST_TIMEOUT=${SC_TEST_LIMIT_S:-600}
 
 make_for_arch() { make -s --no-print-directory -C "$SC_ROOT" OUT="$SC_BUILD" ARCH="$arch" "$@"; }
 
