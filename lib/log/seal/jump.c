@@ -17,6 +17,7 @@
 #define HOUR_US (3600 * SECOND_US)
 #define DAY_US (24 * HOUR_US)
 #define UNKNOWN_US 1
+#define WAITS_MAX 2
 #define SAVE_US (600 * SECOND_US) /* a watcher need not write in every round */
 
 _Static_assert(NUMBERS <= SC_STORED_NUMBERS_MAX, "the reading fits its file");
@@ -73,11 +74,17 @@ struct sc_jump sc_jump_follow(const struct sc_jump *previous, struct sc_jump now
 	int64_t slack_us = same_boot ? HOUR_US : DAY_US;
 	bool has_stood = previous->since_us && now.clock_us >= previous->since_us + DAY_US;
 	bool is_back = llabs(now.clock_us - (previous->trusted_us + passed_us)) <= slack_us;
+	/* A virtual machine's clock can jump after every pause, and its rows must still expire. */
+	bool restarts = same_boot && previous->withholds < WAITS_MAX &&
+			has_jumped_again(previous, passed_us, now.clock_us);
 
 	now.trusted_us = previous->trusted_us + passed_us;
 	now.since_us = previous->since_us;
-	if (same_boot && has_jumped_again(previous, passed_us, now.clock_us)) {
-		now.since_us = 0; /* the wait starts again */
+	now.withholds = previous->withholds;
+	if (restarts) {
+		now.since_us = 0;
+		if (now.withholds)
+			now.withholds++;
 	} else if (has_stood && !is_back) {
 		/* The clock of the previous run is believed, but may have jumped again since. */
 		now.trusted_us = MAX(previous->clock_us + passed_us, previous->since_us + DAY_US);
@@ -87,10 +94,10 @@ struct sc_jump sc_jump_follow(const struct sc_jump *previous, struct sc_jump now
 	if (llabs(now.clock_us - now.trusted_us) <= slack_us) {
 		now.trusted_us = now.clock_us;
 		now.since_us = 0;
+		now.withholds = 0;
 	} else if (!now.since_us || now.clock_us < now.since_us) {
 		now.since_us = now.clock_us;
 	}
-	now.withholds = now.since_us && previous->withholds;
 	return now;
 }
 
@@ -135,7 +142,7 @@ struct sc_jump sc_jump_read(struct sc_log *log, int64_t last_run_us, bool dry)
 
 void sc_jump_save(const struct sc_log *log, struct sc_jump *jump, bool withholds)
 {
-	if (jump->withholds == withholds)
+	if ((jump->withholds > 0) == withholds)
 		return;
 	jump->withholds = withholds;
 	store(log, jump);

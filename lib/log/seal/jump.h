@@ -21,7 +21,7 @@ struct sc_jump {
 	int64_t clock_us;   /* the wall clock */
 	int64_t trusted_us; /* what it should show; the same unless it has jumped */
 	int64_t since_us;   /* its reading when the jump was first seen; 0: there is none */
-	uint64_t withholds; /* 1: rows are kept that are due by the wall clock */
+	uint64_t withholds; /* 1: rows are kept that are due by the wall clock; 2: and their wait has restarted */
 };
 
 /* The clocks now. Only the first three members are set. */

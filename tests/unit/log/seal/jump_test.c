@@ -60,6 +60,16 @@ TEST(a_jump_on_top_of_another_restarts_the_wait)
 	CHECK_INT(run_at(1, DAY + MINUTE, 501 * DAY), 501 * DAY);
 }
 
+TEST(a_machine_that_is_paused_between_rare_runs_lags_by_one_run)
+{
+	begin();
+	run_at(1, MINUTE, 7 * DAY);
+	last.withholds = 1;
+	CHECK_INT(run_at(1, 2 * MINUTE, 14 * DAY), 2 * MINUTE);
+	for (int64_t run = 3; run < 7; run++)
+		CHECK_INT(run_at(1, run * MINUTE, run * 7 * DAY), (run - 1) * 7 * DAY + DAY);
+}
+
 TEST(a_second_jump_across_a_reboot_gains_only_the_day)
 {
 	begin();
