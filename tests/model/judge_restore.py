@@ -58,12 +58,13 @@ class Restore(Judge, commands=("sc-log restore",)):
         source = os.path.relpath(command.options["--backup"]) if command.has("--backup") else None
         self.backup = world.logs.get(source) or world.backups.get(source)
         self.in_place = source == command.path
-        self.path = self.backup.archive if self.backup else None
+        name, recorded = os.path.basename(command.path), self.backup and self.backup.archive
+        self.path = f"{os.path.dirname(recorded)}/{name}" if recorded else None
         if (place := command.options.get("--archive")) == "none":
             self.path = None
         elif place:
             whole = os.path.exists(f"{files.directory(place)}/epoch.json")
-            self.path = files.directory(place) + ("" if whole else f"/{os.path.basename(command.path)}")
+            self.path = files.directory(place) + ("" if whole else f"/{name}")
         self.archive = archive = world.archive(self.path)
         self.evidence: list[files.Files] = [archive]
         self.tip = archive.tip
