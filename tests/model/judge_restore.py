@@ -156,7 +156,8 @@ class Restore(Judge, commands=("sc-log restore",)):
         if backup and not self.later:  # that is a takeover, which burns no offsets in the archive, so the next one jumps
             return
         for other in world.logs.values():
-            if self.path and other.archive == self.path and world.local(other).owner == self.archive.owner:
+            was_owner = self.path and other.archive == self.path and world.local(other).owner == self.archive.owner
+            if was_owner and other is not log:  # a resumed restore has owned the archive since its first attempt
                 other.displaced_by = None if other.may_reuse else local.owner
                 other.displaced_after = self.archive.tip
 
