@@ -145,13 +145,19 @@ class Update(Judge, commands=("sc-log replicate", "sc-log migrate")):
             self.causes.possible |= causes.of_archive(self.world, probe, archive).all - {"taken_over"}
             self.causes.add("lost", any(row.offset >= archive.floor for row in lacking) and archive.rows)
 
+    def has_new_limits(self, log: Log) -> bool:
+        """A replica that the command has created begins with limits that were recorded earlier."""
+        local = self.world.local(log)
+        earlier = [self.local.limits] if self.log else self.world.limit_changes
+        return bool(local.stream) and local.limits not in earlier
+
     def after(self, result: Result) -> None:
         world, store = self.world, self.store
-        if self.records_limits and self.log and (result.status == 0 or world.local(self.log).limits != self.local.limits):
-            record_limits(world, self.log)
+        log = self.replica if store else self.log
+        if self.records_limits and log and (result.status == 0 or self.has_new_limits(log)):
+            record_limits(world, log)
         if not store or "forked" in self.causes.all:
             return
-        log = self.replica
         local = world.local(log)
         if not local.stream:
             return
