@@ -8,7 +8,7 @@ from pathlib import Path
 import causes
 import files
 from shell import Result
-from state import Log, Row, World, spans
+from state import Log, Row, World, leads_to, spans
 
 
 def named_rows(log: Log, text: str, prefix: str = "") -> set[Row]:
@@ -62,6 +62,15 @@ def owners_rows(world: World, archive: files.ArchiveFiles) -> set[Row]:
     return set().union(*(local.rows for local in copies if local.owner == archive.owner))
 
 
+def awaits_owner(world: World, log: Log, rows: set[Row]) -> bool:
+    """Another replica owns the archive, and has ROWS or still lags behind them. Only it can tell that they are lost."""
+    if not log.store or causes.owns_archive(world, log):
+        return False
+    owned = owners_rows(world, world.archive(log.archive))
+    ahead = {row for row in rows if owned and leads_to(files.last(owned), row)}
+    return rows <= owned | ahead
+
+
 def audit_named(world: World, log: Log, stopped: Result) -> None:
     """A reader of LOG has STOPPED. Any offsets that it gives are named by info or check."""
     if "first" not in stopped.error or not world.shell.supports("sc-log check", "--levels"):
@@ -88,7 +97,7 @@ def audit_named(world: World, log: Log, stopped: Result) -> None:
     if missing and missing <= log.dropped_as_copy - archive.unreadable and not world.local(log).epoch:
         return  # the original may yet archive them, so they are no loss until this copy takes its place
     is_after_archive = missing and first > end and not missing & (log.owed | recorded)
-    if is_after_archive and log.store and not causes.owns_archive(world, log) and missing <= owners_rows(world, archive):
+    if is_after_archive and awaits_owner(world, log, missing):
         return  # it deleted them before there was an archive, whose owner has yet to upload them
     info = world.shell.query(f"sc-log info {log.path}").lines
     if info and any(loss["first"] <= last and first <= loss["last"] for loss in json.loads(info[0])["losses"]):
@@ -99,6 +108,8 @@ def audit_named(world: World, log: Log, stopped: Result) -> None:
     report = json.loads(check.lines[0]) if check.lines else {}
     if world.incident and world.incident.stops_readers and check.status:
         return  # it reports the damaged file, without which no range is known
+    if world.incident and report.get("status") == "unknown" and world.incident.damage.path in report["message"]:
+        return  # the check of an unreadable log reports only the file that stops it
     if "archive" in report.get("failed", []) and causes.of_own_archive(world, log).all - {"lost"}:
         return  # it rightly reports the whole archive
     if not any(first <= row.offset <= last for row in named_rows(log, report.get("message", ""))):
