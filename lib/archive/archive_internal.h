@@ -166,6 +166,7 @@ struct sc_archive {
 	struct sc_archive_record record;
 	bool relocated;           /* the record has another URL */
 	bool unsaved;             /* the record has changed since it was written */
+	bool outages_synced;      /* since the handle was opened */
 	bool accepts_loss, starts_anew;
 	struct sc_retention retention; /* of its log.json, as last read or written */
 	int64_t retention_us;

@@ -17,6 +17,7 @@
 #include "log/replica/status.h"
 
 #define TRIED "cannot move the archive"
+#define MOVING "moving the archive of"
 
 struct move {
 	struct sc_archive *from, *to;
@@ -208,6 +209,24 @@ static int check_in_sync(const struct sc_archive *archive, struct sc_err *err)
 	return SC_E_REFUSED;
 }
 
+static void warn_of_deleted(const struct move *m, struct sc_offsets left)
+{
+	const uint64_t first = MAX(left.first, m->from->epoch.floor);
+	const uint64_t next = MIN(left.next, sc_settings_of(m->to->log)->floor.offset);
+	struct sc_err warning;
+
+	if (first >= next)
+		return;
+	sc_err_set(&warning, SC_E_PARTIAL, MOVING,
+		   "it has deleted rows %" PRIu64 " to %" PRIu64
+		   ", and their object in '%s' is not copied, because it has other rows too",
+		   first, next - 1, m->from->url);
+	sc_log_err(m->to->log, &warning);
+	sc_err_next(&warning, "if you need them, keep the former archive");
+	sc_err_range(&warning, first, next - 1);
+	m->to->warn(&warning);
+}
+
 /* An object that may have rows of the other history is not copied, so the log has to supply its own. */
 static int warn_of_uncopied(const struct move *m, uint64_t fork, struct sc_err *err)
 {
@@ -218,7 +237,8 @@ static int warn_of_uncopied(const struct move *m, uint64_t fork, struct sc_err *
 		return 0;
 	if (sc_archive_object_at(m->from, m->end, &item))
 		left.first = item.first;
-	return sc_archive_warn_of_holes(m->to, "moving the archive of", left, err);
+	warn_of_deleted(m, left);
+	return sc_archive_warn_of_holes(m->to, MOVING, left, err);
 }
 
 static int copy_history(struct move *m, struct sc_archive_seizure *s, struct sc_err *err)

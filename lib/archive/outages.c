@@ -129,8 +129,28 @@ void sc_archive_sides_doubt(const struct sc_archive *archive)
 	(void)sc_sys_unlink(path);
 }
 
+/* Whether a page has an offset gap, or the other segments have one that no take-over has skipped. */
+static bool may_have_hole(const struct sc_archive *archive)
+{
+	for (size_t i = 0; i < archive->pages.count; i++) {
+		const struct sc_page *page = &archive->pages.items[i];
+
+		if (page->offsets < page->last + 1 - page->first)
+			return true;
+	}
+	for (size_t i = 1; i < archive->count; i++) {
+		const uint64_t next = archive->items[i - 1].last + 1;
+
+		if (sc_archive_past(&archive->epoch, next) < archive->items[i].first)
+			return true;
+	}
+	return false;
+}
+
 int sc_archive_sides_sync(struct sc_archive *archive, bool verify, struct sc_err *err)
 {
+	/* The log may be an older copy of the owner, which has given rows up since. */
+	const bool may_lack_loss = !archive->outages_synced && may_have_hole(archive);
 	char place[SC_ARCHIVE_URL_SIZE + 24];
 	uint32_t outages, refused;
 	uint64_t saved, now;
@@ -145,9 +165,10 @@ int sc_archive_sides_sync(struct sc_archive *archive, bool verify, struct sc_err
 	outages = saved >> 32;
 	refused = (uint32_t)saved;
 	force = verify || stored < 0 || stored == SC_STORED_DAMAGED;
-	rc = sync_outages(archive, force, &outages, err);
+	rc = sync_outages(archive, force || may_lack_loss, &outages, err);
 	if (rc < 0)
 		return rc;
+	archive->outages_synced = true;
 	/* A log that was ever captured to, or has a former owner, may have messages there. */
 	force |= stored == SC_STORED_ABSENT && (outages || archive->epoch.epoch > 1);
 	rc = sync_refused(archive, force, verify, &refused, err);

@@ -15,7 +15,7 @@ int sc_archive_outages_get(struct sc_archive *archive, struct sc_bytes *text, st
 int sc_archive_outages_fetch(struct sc_archive *archive, struct sc_err *err);
 /*
  * The owner makes both copies their union, and also uploads the set-aside messages (archive/refused.h).
- * Without VERIFY, unchanged files cause no request.
+ * Without VERIFY, unchanged files cause no request, except one per handle if the archive may have a hole.
  */
 int sc_archive_sides_sync(struct sc_archive *archive, bool verify, struct sc_err *err);
 /* If the archive ends before rows that its owner has uploaded, the next sync compares both files again. */

@@ -80,6 +80,31 @@ teardown() { sc_teardown; }
 	equal "$(sc-catchup A/t --from 4 --to 6 --payload)" "$(seq 4 6)"
 }
 
+@test "a move away from another history names the deleted rows that it leaves behind" {
+	sc-log create t
+	sc-seal t --archive A
+	seq 3 | sc-log append -q t
+	sc-log backup t other/t
+	add 4 6
+	sc-log trim other/t --before 4 --drop-unarchived
+	has_rows other/t 3
+	mkdir B
+	run -0 sc-seal other/t --archive B --move-archive
+	[[ $output == *"it has deleted rows 1 to 3, "*"keep the former archive"* ]]
+}
+
+@test "an older copy of the owner learns of a hole that was accepted since" {
+	add 1 3
+	add 4 6
+	add 7 9 --keep-rows 1
+	mkdir older
+	cp -a t older/
+	rm "$(segment A/t 4)"
+	sc-seal t --archive A --accept-loss
+	sc-seal older/t --archive A
+	sc-log info older/t --json | jq -e '.losses == [{first: 4, last: 6, state: "accepted"}]'
+}
+
 @test "a takeover names the rows that another copy's new archive lacks" {
 	add 1 3
 	add 4 6 --keep-rows 1

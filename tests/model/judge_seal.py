@@ -76,10 +76,13 @@ class Deleting(Judge):
         observes = self.local.archive and not self.command.has("--archive") and not self.is_misused_backup()
         return {"taken_over"} | (causes.APART if observes else set())
 
+    def named_as_unarchived(self, rows: set[Row]) -> set[Row]:
+        named = [range(m["first"], m["last"] + 1) for m in self.result.messages if m.get("why") == "unarchived"]
+        return {row for row in rows if any(row.offset in offsets for offsets in named)}
+
     def check_named(self, dropped: set[Row]) -> None:
         """A warning names rows before their only intact copy is dropped."""
-        named = [range(m["first"], m["last"] + 1) for m in self.result.messages if m.get("why") == "unarchived"]
-        if silent := {row for row in dropped if not any(row.offset in offsets for offsets in named)}:
+        if silent := dropped - self.named_as_unarchived(dropped):
             self.fault("silent", f"dropped the rows {spans(silent)} without naming them")
 
     def deleted_locally(self, rows: set[Row]) -> None:
@@ -93,6 +96,7 @@ class Deleting(Judge):
         last_copies = {row for row in rows if not (sound and archive.covers(row))}
         if self.command.has("--drop-unarchived"):
             log.archiving.drop(last_copies if log.archive else set())
+            log.dropped_unconfirmed |= self.named_as_unarchived(rows)
             self.check_named(last_copies if self.local.archive else set())
         elif self.found.binding & FOREIGN - self.harmless():
             self.fault("deleted", f"deleted the rows {spans(rows)} in spite of: {', '.join(sorted(self.found.binding))}")
@@ -303,6 +307,7 @@ class Seal(Deleting, commands=("sc-seal",)):
         if accepts and result.status == 0 and local.damaged:
             log.found_in_log -= self.damaged  # the file is given up as a whole, even if the archive has some of its rows
         if moved:
+            self.leave_dropped_rows(result)
             archiving.confirmed = set()
         if ours and log.archive == self.path and not result.killed:
             archiving.confirmed |= set(filter(archive.covers, log.history)) | archive.rows
@@ -329,6 +334,13 @@ class Seal(Deleting, commands=("sc-seal",)):
             still_reuses = bool(log.may_reuse and log.tip and local.skipped_to <= log.tip.offset + 1)
             world.skipped(log, self.local, self.archive)
             log.may_reuse |= still_reuses
+
+    def leave_dropped_rows(self, result: Result) -> None:
+        """A move need not copy rows that were dropped as unarchived and share an object with others, if it names them."""
+        named = [range(m["first"], m["last"] + 1) for m in result.messages if m.get("tried") == "moving the archive of"]
+        rows = {row for row in self.log.dropped_unconfirmed if any(row.offset in offsets for offsets in named)}
+        self.log.owed -= rows
+        self.log.archiving.drop(rows)
 
     def has_unused_restore(self) -> bool:
         """A restore has taken the archive, which still ends where that skipped offsets. After lost rows, nothing shows this."""
