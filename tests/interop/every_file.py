@@ -19,6 +19,7 @@ CHECKS = [f"sc-log verify {LOG}", f"sc-catchup {ARCHIVE}/{LOG} --verify", f"sc-l
 # Without these a log does not open, or cannot tell that it owns its archive. The manual has one command for each.
 NEEDED_TO_READ = {"log.json", "index.mdb"}
 COMMANDS = {"archive.json": f"{CRON} --take-over --jump 0"}
+CAPTURE_REPORT = Path(LOG, ".status/capture")
 
 
 def flip(path):
@@ -53,6 +54,15 @@ def put_back():
     must(f"sc-log info {LOG}")  # builds the index
 
 
+def clear_capture_report():
+    """The report has no copy, so sc-seal cannot repair it. If the harm makes the check fail, follow its advice."""
+    check = run(f"sc-log check {LOG}")
+    if check.returncode:
+        advice = f"rm {CAPTURE_REPORT}"
+        assert advice in check.stdout.decode(), f"the check does not advise '{advice}': {check.stdout.decode()}"
+        must(advice)
+
+
 def trial(path, harm, expected, reboot):
     put_back()
     harm(path)
@@ -65,6 +75,8 @@ def trial(path, harm, expected, reboot):
     if run(CRON).returncode:
         must(COMMANDS.get(path.name, f"sc-seal {LOG} --scrub 0"))
     must(f"sc-seal {LOG} --scrub 0")  # in place of the days in which the cron job would scrub
+    if path == CAPTURE_REPORT:
+        clear_capture_report()
     for command in [*CHECKS, f"{CRON} --scrub 0"]:
         assert not must(command).stderr, f"{command} still warns: {run(command).stderr.decode()}"
     for reader in READERS:
