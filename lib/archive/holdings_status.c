@@ -67,9 +67,14 @@ static void save_problem(const struct sc_log *log, const struct sc_archive_recor
 	sc_stored_write_numbers(log, STATE_FILE, record->owner, saved, NUMBERS);
 }
 
+/* The status is read under the stored name. A refused log may not have saved its new one. */
 void sc_archive_status_fail(const struct sc_archive *archive, enum sc_cause cause)
 {
-	save_problem(archive->log, &archive->record, cause);
+	struct sc_archive_record stored = { .epoch = 0 };
+	const int rc = sc_archive_record_read(archive->log, &stored, NULL);
+
+	save_problem(archive->log, rc == 0 ? &stored : &archive->record, cause);
+	sc_archive_record_done(&stored);
 }
 
 void sc_archive_status_fail_unowned(const struct sc_log *log)

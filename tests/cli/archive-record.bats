@@ -141,3 +141,20 @@ expire_rows_and_put_back_store() {
 	sc-seal t --force --archive B
 	sc-catchup B/t --payload | cmp - <(seq 5)
 }
+
+@test "the check fails after the first sc-seal of a new replica was refused" {
+	create_replicated
+	sc-seal t --archive A
+	echo 1 | sc-log append -q t --store "$store"
+	cp -a bucket older
+	echo 2 | sc-log append -q t --store "$store"
+	sc-seal t --force --archive A
+	rm -r t bucket
+	mv older bucket
+	echo 3 | sc-log append -q t --store "$store"
+	run -65 sc-seal t --force --archive A
+	fails_check archive
+	mkdir B
+	sc-seal t --force --archive B --move-archive
+	sc-log check t
+}
