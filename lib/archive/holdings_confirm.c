@@ -371,6 +371,20 @@ static int find_missing_tail(struct sc_archive *archive, const struct sc_log_sta
 	return rc < 0 ? rc : rows < log->rows_before || is_earlier;
 }
 
+/* Whether ITEM was already missing or damaged at the recorded location. */
+static bool is_known_loss(const struct sc_archive *archive, const struct sc_archive_item *item)
+{
+	struct sc_damage damage = { .hash = 0 };
+	bool is_known = sc_ranges_reach(&archive->record.lost, item->first) > item->last;
+
+	/* An object that was given up stays, with a size that the list may not have. */
+	if (!is_known && item->resized && sc_damage_read(archive->log, &damage, NULL) == 0)
+		is_known = sc_damage_tolerates(&damage, SC_RETAIN_ARCHIVE, item->first,
+					       item->last + 1);
+	sc_damage_done(&damage);
+	return is_known;
+}
+
 /* A copy that is still being made lacks objects that its list.json names. */
 static const struct sc_archive_item *find_uncopied(const struct sc_archive *archive, uint64_t floor)
 {
@@ -381,7 +395,7 @@ static const struct sc_archive_item *find_uncopied(const struct sc_archive *arch
 		for (const struct sc_archive_item *item = all[k].items;
 		     item < all[k].items + all[k].count; item++)
 			if ((item->unseen || item->resized) && item->first < floor &&
-			    sc_ranges_reach(&archive->record.lost, item->first) <= item->last)
+			    !is_known_loss(archive, item))
 				return item;
 	return NULL;
 }

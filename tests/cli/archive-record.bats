@@ -158,3 +158,13 @@ expire_rows_and_put_back_store() {
 	sc-seal t --force --archive B --move-archive
 	sc-log check t
 }
+
+@test "an archive can be moved after a truncated object was given up" {
+	three
+	sc-log trim t --before 2001
+	truncate -s 100 "$(segment A/t 1001)"
+	sc-seal t --accept-loss
+	mkdir B
+	sc-seal t --archive B --move-archive
+	sc-log check t
+}
