@@ -45,6 +45,8 @@ bool sc_holdings_released(const struct sc_archive_record *shared, uint64_t floor
 /* The first row from FROM on that RECORD does not list as archived. As sc_log_locate. */
 int sc_holdings_first_unarchived(struct sc_log *log, const struct sc_archive_record *record, uint64_t from,
 				 struct sc_log_point *ret_point, struct sc_err *err);
+/* How many rows were appended below OFFSET. An append meanwhile can only raise the result. */
+int sc_holdings_count_below(struct sc_log *log, uint64_t offset, uint64_t *ret_rows, struct sc_err *err);
 
 /* For monitoring, never for deciding what to delete. Without an archive, only never_worked can be set. */
 struct sc_archive_status {

@@ -219,8 +219,8 @@ static enum likeness compare_in_hole(struct search *s, const struct sc_archive_i
 	return DIFFERENT;
 }
 
-/* How many rows were appended below OFFSET. An append meanwhile can only raise the result. */
-static int count_below(struct sc_log *log, uint64_t offset, uint64_t *ret_rows, struct sc_err *err)
+int sc_holdings_count_below(struct sc_log *log, uint64_t offset, uint64_t *ret_rows,
+			    struct sc_err *err)
 {
 	struct sc_log_state state;
 	uint64_t later;
@@ -245,7 +245,8 @@ static bool overfills_hole(const struct search *s, const struct sc_archive_item 
 	    item->last >= sc_settings_of(archive->log)->next)
 		return false;
 	end = sc_hole_end(archive->log, item->last);
-	return end && count_below(archive->log, end, &own_rows, NULL) == 0 && rows > own_rows;
+	return end && sc_holdings_count_below(archive->log, end, &own_rows, NULL) == 0 &&
+	       rows > own_rows;
 }
 
 static int compare_segment(struct search *s, size_t i, struct sc_err *err)
@@ -462,7 +463,7 @@ static int search_skip(struct search *s, struct sc_err *err)
 
 	if (is_owner || skipped_to <= s->log.floor || !sc_hole_end(archive->log, skipped_to - 1))
 		return 0;
-	rc = count_below(archive->log, skipped_to, &rows, err);
+	rc = sc_holdings_count_below(archive->log, skipped_to, &rows, err);
 	if (rc == 0)
 		rc = find_row(archive, rows, &surplus, err);
 	if (rc != 1)

@@ -364,6 +364,18 @@ uint64_t sc_archive_hole_start(const struct sc_archive *archive, struct sc_log *
 	return with - without == end - next ? next : from;
 }
 
+/* Whether the counts show that the log assigned no offset from FROM up to the archive's first row. */
+static bool is_gap_before_archive(struct sc_archive *archive, uint64_t from)
+{
+	struct sc_log_point start;
+	struct sc_err ignored;
+	uint64_t rows;
+
+	return sc_archive_start(archive, &start, &ignored) == 1 &&
+	       sc_holdings_count_below(archive->log, from, &rows, &ignored) == 0 &&
+	       rows == start.rows;
+}
+
 static int read_rows(void *arg, uint64_t from, struct sc_run *ret_run, struct sc_err *err)
 {
 	struct sc_archive_source *s = arg;
@@ -374,6 +386,8 @@ static int read_rows(void *arg, uint64_t from, struct sc_run *ret_run, struct sc
 	from = sc_archive_past(&s->archive->epoch, from); /* a hole may begin with a skip */
 	if (MAX(from, state.first_offset) >= MIN(state.next_offset, state.common_next))
 		return 0;
+	if (from < state.first_offset && is_gap_before_archive(s->archive, from))
+		from = state.first_offset;
 	if (from < state.first_offset) { /* the repair continues after this range */
 		sc_err_set(err, SC_E_REFUSED, "cannot repair",
 			   "the archive begins after those rows");

@@ -168,3 +168,19 @@ expire_rows_and_put_back_store() {
 	sc-seal t --archive B --move-archive
 	sc-log check t
 }
+
+@test "a missing segment is repaired after a skip of which the archive has no record" {
+	add 1 10
+	rm -r t
+	sc-log restore -q t --archive A
+	sc-log trim t --before 11
+	mkdir B
+	archive=B
+	add 11 20 --new-archive
+	files=(t/sealed/*.zst)
+	add 21 30
+	rm "${files[0]}"
+	run -1 sc-log reindex t
+	sc-seal t --archive B
+	sc-log read t --payload | cmp - <(seq 11 30)
+}
