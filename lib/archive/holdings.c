@@ -82,6 +82,9 @@ int sc_holdings_save(struct sc_archive *archive, struct sc_err *err)
 		record->seen_epoch = archive->epoch.epoch;
 		archive->unsaved = true;
 	}
+	/* Two replicas can also start one each in the same epoch. */
+	if (sc_archive_observes(archive) && sc_log_store(archive->log) && end < record->end)
+		sc_ranges_clip(&record->held, 0, end);
 	rc = sc_holdings_add(archive, 1, expired_end(archive), err);
 	for (size_t i = 0; rc == 0 && i < unseen->count; i++)
 		rc = sc_ranges_add(&lost, unseen->items[i].first, unseen->items[i].last + 1, err);

@@ -59,6 +59,9 @@ struct sc_archive_status {
 	int64_t unarchived_us;    /* append time of that one; 0: none */
 };
 int sc_archive_status(struct sc_log *log, struct sc_archive_status *ret_status, struct sc_err *err);
+/* The same if the archive was just seen to end before NEXT, whatever the records list. 0: it was not. */
+int sc_archive_status_until(struct sc_log *log, uint64_t next, struct sc_archive_status *ret_status,
+			    struct sc_err *err);
 /* Adds the offsets below FLOOR that the log's RECORD, which this updates, lists as still archived. */
 int sc_holdings_only_archived(struct sc_log *log, struct sc_archive_record *record, uint64_t floor,
 			      struct sc_ranges *only, struct sc_err *err);
@@ -71,8 +74,11 @@ void sc_archive_status_save(const struct sc_archive *archive);
  * Makes sc-seal's checks on a recorded archive that is a directory, and changes nothing. 1: they
  * pass. 0: it is no directory, this user may not read it, or the log has every row and
  * the directory above the archive is absent, as in a container that does not mount it.
+ *
+ * A replica's records may describe an archive that another replica has since replaced. If it does not
+ * own the one that was examined, this sets *RET_NEXT to that archive's end. RET_NEXT may be NULL.
  */
-int sc_holdings_audit(struct sc_log *log, struct sc_err *err);
+int sc_holdings_audit(struct sc_log *log, uint64_t *ret_next, struct sc_err *err);
 
 /* The log's segments, for the caller to free. A large log's list omits the oldest that are archived. */
 int sc_holdings_candidates(const struct sc_archive *archive, struct sc_sealed **ret_items, size_t *ret_count,

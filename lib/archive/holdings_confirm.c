@@ -759,7 +759,7 @@ static bool problem_stands(const struct sc_archive *archive)
 		status.problem == SC_CAUSE_OUTDATED_LIMITS);
 }
 
-int sc_holdings_audit(struct sc_log *log, struct sc_err *err)
+int sc_holdings_audit(struct sc_log *log, uint64_t *ret_next, struct sc_err *err)
 {
 	const struct sc_archive_options options = { .now_us = sc_wall_us() };
 	struct sc_archive_record record = { .epoch = 0 };
@@ -781,6 +781,12 @@ int sc_holdings_audit(struct sc_log *log, struct sc_err *err)
 		rc = audit_objects(archive, &options, err);
 	if (archive && rc == 0)
 		rc = sc_archive_report_losses(archive, false, &options, err);
+	if (archive && ret_next && sc_log_store(log) && sc_archive_observes(archive)) {
+		struct sc_archive_state seen;
+
+		sc_archive_state(archive, &seen);
+		*ret_next = seen.next_offset;
+	}
 	is_conclusive = archive && !problem_stands(archive);
 	sc_archive_close(archive);
 	sc_archive_record_done(&record);

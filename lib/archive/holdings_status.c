@@ -151,7 +151,7 @@ static int first_before_archive(struct sc_log *log, const struct sc_archive_reco
 	return rc == 1 ? ret_point->offset < record->start : rc;
 }
 
-static int fill_status(struct sc_log *log, struct sc_archive_record *record,
+static int fill_status(struct sc_log *log, struct sc_archive_record *record, uint64_t next,
 		       struct sc_archive_status *status, struct sc_err *err)
 {
 	struct sc_log_point first = { .rows = 0 }, end;
@@ -160,6 +160,10 @@ static int fill_status(struct sc_log *log, struct sc_archive_record *record,
 	int rc = add_shared(log, record, err);
 
 	read_state(log, record, saved);
+	if (next) {
+		sc_ranges_clip(&record->held, 0, next);
+		saved[SHIPPED_NEXT] = MIN(saved[SHIPPED_NEXT], next);
+	}
 	status->has_archive = true;
 	status->next = MAX(saved[SHIPPED_NEXT],
 			   record->held.count ? record->held.items[record->held.count - 1].next
@@ -220,13 +224,19 @@ int sc_holdings_only_archived(struct sc_log *log, struct sc_archive_record *reco
 
 int sc_archive_status(struct sc_log *log, struct sc_archive_status *ret_status, struct sc_err *err)
 {
+	return sc_archive_status_until(log, 0, ret_status, err);
+}
+
+int sc_archive_status_until(struct sc_log *log, uint64_t next, struct sc_archive_status *ret_status,
+			    struct sc_err *err)
+{
 	struct sc_archive_status status = { .has_archive = false };
 	struct sc_archive_record record = { .epoch = 0 };
 	uint64_t saved[NUMBERS] = { 0 };
 	int rc = sc_archive_record_read(log, &record, err);
 
 	if (rc == 0 && record.url[0])
-		rc = fill_status(log, &record, &status, err);
+		rc = fill_status(log, &record, next, &status, err);
 	else
 		sc_stored_read_numbers(log, STATE_FILE, NO_OWNER, saved, NUMBERS);
 	status.never_worked = saved[PROBLEM] != 0;

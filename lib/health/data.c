@@ -53,7 +53,7 @@ static void audit_archive(struct sc_exam *e)
 static int examine_archive(struct sc_exam *e, struct sc_err *err)
 {
 	struct sc_health *h = e->h;
-	int rc = sc_archive_status(e->log, &h->archive, err);
+	int rc = sc_archive_status_until(e->log, e->archive.next, &h->archive, err);
 
 	if (rc < 0)
 		return rc;

@@ -50,7 +50,8 @@ enum sc_finding {
 /* What an archive in a directory is like now. All zero if it was not examined. */
 struct sc_exam_archive {
 	struct statvfs disk;
-	int audit; /* the result of sc_holdings_audit */
+	int audit; /* this and the rest are the results of sc_holdings_audit */
+	uint64_t next;
 	struct sc_err fault;
 };
 

@@ -34,7 +34,7 @@ static void look_at(struct sc_log *log, const char *url, struct sc_exam_archive 
 	if (sc_place_parse(url, &place, NULL) == 0 && statvfs(place.path, &disk) == 0)
 		archive->disk = disk;
 	sc_place_done(&place);
-	archive->audit = sc_holdings_audit(log, &archive->fault);
+	archive->audit = sc_holdings_audit(log, &archive->next, &archive->fault);
 }
 
 static void *run(void *arg)

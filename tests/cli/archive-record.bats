@@ -184,3 +184,20 @@ expire_rows_and_put_back_store() {
 	sc-seal t --archive B
 	sc-log read t --payload | cmp - <(seq 11 30)
 }
+
+@test "a replica counts its rows as unarchived after another one has started a new archive" {
+	create_replicated
+	sc-seal t --archive A
+	sc-log replicate --once t --store "$store"
+	echo 1 | sc-log append -q second/t --store "$store"
+	sc-log replicate --once third/t --store "$store"
+	rm -r A/t
+	sc-seal second/t --force --archive A --new-archive
+	sc-seal third/t --force --archive A
+	sc-log check third/t --json | jq -e '.unarchived_rows == 0'
+	rm -r A/t
+	sc-seal t --archive A --new-archive
+	sc-log check third/t --json | jq -e '.unarchived_rows == 1'
+	sc-seal third/t --archive A
+	sc-log info third/t --json | jq -e '.archive.unarchived_rows == 1'
+}

@@ -216,7 +216,7 @@ static bool archive_lacks(struct sc_log *log, const char *url, uint64_t offset)
 	    sc_holdings_verified_reach(log, offset, offset + 1) > offset)
 		return false;
 	/* One that is not mounted, or that this user may not read, can still have the row. */
-	return sc_holdings_audit(log, &err) < 0 &&
+	return sc_holdings_audit(log, NULL, &err) < 0 &&
 	       !sc_err_has_cause(&err, SC_CAUSE_ARCHIVE_MISSING);
 }
 
