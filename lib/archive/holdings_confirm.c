@@ -339,7 +339,7 @@ static int find_missing_tail(struct sc_archive *archive, const struct sc_log_sta
 	struct sc_archive_state state;
 	const struct sc_offsets *held;
 	uint64_t first, rows = 0;
-	bool is_earlier;
+	bool lacks_last_segment, is_earlier;
 	int rc;
 
 	sc_archive_state(archive, &state);
@@ -354,8 +354,9 @@ static int find_missing_tail(struct sc_archive *archive, const struct sc_log_sta
 		first = MAX(first, archive->record.start);
 	if (first >= end)
 		return 0;
-	rc = archive->listed_next > state.next_offset ? 0
-						      : sc_archive_count_rows(archive, &rows, err);
+	/* A writer's state omits a missing segment, and any other marks it as lost. */
+	lacks_last_segment = archive->listed_next > state.next_offset || state.lost_tail;
+	rc = lacks_last_segment ? 0 : sc_archive_count_rows(archive, &rows, err);
 	if (rc == SC_E_DATA) { /* the last object is damaged, which counts like a missing one */
 		sc_err_clear(err);
 		rows = 0;

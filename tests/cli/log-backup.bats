@@ -508,3 +508,18 @@ lose_own_rows() { # of the copy, from 101 to beyond the archive's end
 	refuses 79 unarchived sc-log trim b/t --before 203
 	[[ $(files ar) == "$before" ]]
 }
+
+@test "a backup can accept an older copy of its archive whose last segment is missing" {
+	rounds old 1 2
+	cp -a ar older
+	rounds old 3
+	add 301 305
+	mkdir b
+	sc-log trim t --before 301
+	sc-log backup t b/t
+	rm -r ar older/t/sealed/*200.ndjson.zst
+	mv older ar
+	log=b/t refuses 65 archive_older sc-log trim b/t --before 303
+	follow_advice
+	log=b/t refuses 79 unarchived sc-log trim b/t --before 303
+}
