@@ -352,6 +352,8 @@ int sc_archive_update_unseen(struct sc_archive *archive, struct sc_err *err);
 /* archive_recall.c */
 /* For a writer, after a listing without list.json: adds the lost rows that the log's records show. */
 int sc_archive_recall_unseen(struct sc_archive *archive, struct sc_err *err);
+/* For a reader. The log records [FIRST, NEXT) before the first object: sets `recalled` to the lost rows. */
+void sc_archive_recall_start(struct sc_archive *archive, uint64_t first, uint64_t next);
 
 /* archive_segment.c: a segment in the archive, open */
 /* SC_E_NOLOG: it is not there. Notes the times in ITEM. */

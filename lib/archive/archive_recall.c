@@ -148,3 +148,45 @@ int sc_archive_recall_unseen(struct sc_archive *archive, struct sc_err *err)
 	sc_ranges_done(&r.explained);
 	return rc;
 }
+
+/* The first offset from AT on that was neither given up nor skipped right after such rows. */
+static uint64_t skip_accepted(const struct sc_archive *archive, uint64_t at)
+{
+	struct sc_losses losses = { .latest_us = 0 };
+	const struct sc_ranges *accepted = &losses.rows[SC_LOSS_ACCEPTED];
+	struct sc_err ignored;
+
+	if (sc_losses_read(archive->log, &losses, &ignored) == 0)
+		while (sc_ranges_overlap(accepted, at, at + 1))
+			at = sc_archive_past(&archive->epoch, sc_ranges_reach(accepted, at));
+	sc_losses_done(&losses);
+	return at;
+}
+
+/* The first offset that the log has recorded there, as present or lost, and that has not expired. */
+static uint64_t first_unexpired(const struct sc_archive *archive)
+{
+	const struct sc_archive_record *record = &archive->record;
+	const struct sc_offsets *lost = sc_ranges_find(&record->lost, archive->epoch.floor);
+	const uint64_t start = lost ? MIN(record->start, lost->first) : record->start;
+
+	return MAX(start, MAX(archive->epoch.floor, record->expiring));
+}
+
+void sc_archive_recall_start(struct sc_archive *archive, uint64_t first, uint64_t next)
+{
+	const uint64_t floor = archive->epoch.floor;
+
+	if (first < floor && archive->record.end <= floor) /* all that it has seen has expired */
+		return;
+	if (first < floor)
+		first = first_unexpired(archive);
+	first = skip_accepted(archive, first);
+	if (first < next)
+		archive->recalled = (struct sc_archive_item){
+			.first = first,
+			.last = next - 1,
+			.epoch = sc_archive_tag(archive),
+			.unseen = true,
+		};
+}

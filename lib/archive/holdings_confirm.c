@@ -608,24 +608,22 @@ static int check_start(struct sc_archive *archive, struct sc_err *err)
 {
 	const struct sc_archive_record *record = &archive->record;
 	const struct sc_offsets *oldest = sc_ranges_find(&record->held, 0);
-	struct sc_archive_item gone = { .epoch = sc_archive_tag(archive), .unseen = true };
 	struct sc_archive_state state;
+	uint64_t first;
 
 	if (!oldest)
 		return 0;
 	sc_archive_state(archive, &state);
-	gone.first = record->start ? MIN(record->start, oldest->first) : oldest->first;
-	gone.last = state.first_offset - 1;
-	if (gone.first < archive->epoch.floor || gone.first >= state.first_offset)
+	first = record->start ? MIN(record->start, oldest->first) : oldest->first;
+	if (first >= state.first_offset)
 		return 0;
 	/* Another copy has started a new archive here. A replica may not have heard of that yet. */
 	if (archive->epoch.epoch != record->epoch || has_rival_claim(archive))
-		return sc_log_store(archive->log)
+		return first < archive->epoch.floor || sc_log_store(archive->log)
 			       ? 0
 			       : sc_holdings_refuse_other(archive, &archive->epoch, err);
-	if (archive->listed_next) /* list.json names what is lost */
-		return 0;
-	archive->recalled = gone;
+	if (!archive->listed_next) /* otherwise list.json names what is lost */
+		sc_archive_recall_start(archive, first, state.first_offset);
 	return 0;
 }
 

@@ -439,3 +439,30 @@ lose_middle() {
 	equal "$(sc-catchup t --from 7 --payload)" "$(seq 7 11)"
 	run -65 sc-catchup A/t
 }
+
+@test "without list.json, a reader starts after the oldest rows only if their loss was accepted" {
+	add 1 3
+	add 4 6
+	add 7 9
+	add 10 12 --keep-rows 1
+	rm "$(segment A/t 1)"
+	sc-seal t --archive A --accept-loss
+	rm A/t/list.json
+	run -0 sc-catchup t --payload
+	equal "$output" "$(seq 4 12)"
+	rm "$(segment A/t 4)"
+	run -65 --separate-stderr sc-catchup t --json
+	reported '.first == 4 and .last == 6'
+}
+
+@test "without list.json, a reader tells a missing first object from the expired ones" {
+	add 1 3
+	add 4 6 --keep-rows 1 --keep-archive 1K
+	add 7 9 --keep-rows 1
+	rm A/t/list.json
+	run -0 --separate-stderr sc-catchup t --payload
+	equal "$output" "$(seq 4 9)"
+	rm "$(segment A/t 4)"
+	run -65 --separate-stderr sc-catchup t --json
+	reported '.first == 4 and .last == 6'
+}
