@@ -309,7 +309,8 @@ class Seal(Deleting, commands=("sc-seal",)):
         if moved:
             self.leave_dropped_rows(result)
             archiving.confirmed = set()
-        if ours and log.archive == self.path and not result.killed:
+        rejects_archive = not log.store and result.error.get("why") in FOREIGN  # even if it need not have
+        if ours and log.archive == self.path and not result.killed and not rejects_archive:
             archiving.confirmed |= set(filter(archive.covers, log.history)) | archive.rows
             log.verified = frozenset().union(*filter(set(log.history).issuperset, archive.segments.values()))
         if result.status == 0 and not world.full:
