@@ -28,6 +28,19 @@ static enum sc_finding kind_of(enum sc_cause cause)
 	return cause == SC_CAUSE_LOST ? SC_FOUND_LOST : SC_FOUND_ARCHIVE;
 }
 
+/* Only the archive's owner can accept a loss, so a replica gives the advice for its role. */
+static void add_lost_rows(struct sc_exam *e, const struct sc_err *fault)
+{
+	const char *problem = sc_archive_problem(&e->h->archive);
+
+	if (sc_log_store(e->log))
+		sc_exam_add(e, SC_FOUND_LOST, "%s at offsets %" PRIu64 " to %" PRIu64 "; %s",
+			    problem, fault->first, fault->last, sc_err_advice(fault));
+	else
+		sc_exam_add(e, SC_FOUND_LOST, "%s at offsets %" PRIu64 " to %" PRIu64 LOSS_REMEDY,
+			    problem, fault->first, fault->last, SC_WORD(e->path));
+}
+
 /* What the archive is like now overrides what sc-seal last found. */
 static void audit_archive(struct sc_exam *e)
 {
@@ -43,9 +56,7 @@ static void audit_archive(struct sc_exam *e)
 	if (rc < 0)
 		archive->problem = fault->cause ? fault->cause : SC_CAUSE_ARCHIVE_OTHER;
 	if (rc < 0 && archive->problem == SC_CAUSE_LOST)
-		sc_exam_add(e, SC_FOUND_LOST, "%s at offsets %" PRIu64 " to %" PRIu64 LOSS_REMEDY,
-			    sc_archive_problem(archive), fault->first, fault->last,
-			    SC_WORD(e->path));
+		add_lost_rows(e, fault);
 	else if (rc < 0)
 		sc_exam_add_error(e, kind_of(archive->problem), fault);
 }
@@ -64,7 +75,12 @@ static int examine_archive(struct sc_exam *e, struct sc_err *err)
 			    ", see the errors of sc-seal; if the log needs no archive, "
 			    "remove %s/archive.state",
 			    SC_WORD(e->path));
-	if (h->archive.problem == SC_CAUSE_LOST)
+	if (h->archive.problem == SC_CAUSE_LOST && sc_log_store(e->log))
+		sc_exam_add(e, SC_FOUND_LOST,
+			    "%s; run sc-seal --scrub 0 on the archive's owner and then here, "
+			    "and follow its advice",
+			    sc_archive_problem(&h->archive));
+	else if (h->archive.problem == SC_CAUSE_LOST)
 		sc_exam_add(e, SC_FOUND_LOST, "%s, which sc-log info lists" LOSS_REMEDY,
 			    sc_archive_problem(&h->archive), SC_WORD(e->path));
 	else if (h->archive.problem)

@@ -140,7 +140,7 @@ owner_is() { # NODE
 	run -0 update b
 	[[ $output == *'begins at offset 21, without the 20 earlier rows'* && $(field b .last) == 40 ]]
 	run -2 sc-log check b/t
-	[[ $output == *'lost rows at offsets 11 to 20'* ]]
+	[[ $output == *'lost rows at offsets 11 to 20'*"on the archive's owner"* ]]
 	mv archive elsewhere # as on a machine that does not share the directory
 	sc-log check b/t
 	mv elsewhere archive
