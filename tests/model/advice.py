@@ -424,6 +424,8 @@ def is_unrelated(second: Refusal, first: Refusal) -> bool:
         return True  # the rows of an archive of another epoch are first compared by the takeover
     if why in ("damaged", "lost") and is_referred_to_owner(first) and not is_referred_to_owner(second):
         return True  # only the owner finds out that no copy is left, and it has advice of its own
+    if why in ("damaged", "lost") and second.command.has("--take-over") and second.command.path != first.command.path:
+        return True  # a new replica lacks some of the rows too, and as the owner only it can give them up
     if why == "ahead" and first.log and first.log.store and added & {"--move-archive", "--take-over"}:
         return True
     if second.command.name == "sc-log restore" and second.result.status == 65 and not second.command.has("--partial"):

@@ -219,6 +219,8 @@ def audit_check(world: World, log: Log) -> None:
     missed_takeover = observes and files.on_s3(archive.path) and local.known_epoch < archive.epoch
     if missed_takeover and "lost" in files.load(f"{log.path}/archive.json") and "the archive has lost rows" in said:
         failed = failed and failed - {"archive", "lost"}  # nor can it see that the new owner has put them back
+    if any(f"the archive has lost rows at offsets {row.offset} to" in said for row in archive.unsent):
+        failed = failed and failed - {"archive", "lost"}  # its owner could not upload them, and a replica may lag behind them
     doubts = doubts or "lost" in files.load(f"{log.path}/archive-shared.json")  # until the owner leads again
     if doubts or causes.is_damaged(world, log) or causes.is_forked(log) or log.store and log.store.replaced:
         return

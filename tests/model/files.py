@@ -200,6 +200,14 @@ def pages(archive: str) -> list[str]:
     return [f"{archive}/pages/{page[1]:020}-{page[9]}.json" for page in load(f"{archive}/list.json").get("pages", [])]
 
 
+def deleted_rows(stream: str | None, first: int, last: int) -> set:
+    """Those of an entry of an archive's list. After a partial repair, it lists only the rest of the deleted object."""
+    if (stream, first, last) in DELETED:
+        return DELETED[stream, first, last]
+    around = [rows for (of, start, end), rows in DELETED.items() if of == stream and start <= first and last <= end]
+    return {row for rows in around for row in rows if first <= row.offset <= last}
+
+
 class ArchiveFiles(Files):
     """An archive's directory now. It has no stream if there is no archive."""
 
@@ -222,7 +230,7 @@ class ArchiveFiles(Files):
         # A takeover disowns the missing segments at the end that it cannot compare, and its log archives its own rows there.
         disowned = [burned[3] for burned in epoch.get("burned", []) if burned[0] > load(f"{path}/list.json").get("epoch", 0)]
         listed = [entry for entry in listed if all(entry[1] < start for start in disowned)]
-        deleted = set().union(*(DELETED.get((self.stream, *entry[:2]), ()) for entry in listed))
+        deleted = set().union(*(deleted_rows(self.stream, *entry[:2]) for entry in listed))
         self.absent = {row for row in deleted - self.rows if row.offset >= self.floor}  # deleted, and still listed
         self.unreadable = self.broken | self.absent
         # The owner lists the rows that it could not upload, with a size of 0.
