@@ -548,6 +548,10 @@ int sc_holdings_compare(struct sc_archive *archive, bool distrust, struct sc_for
 	/* The log may have rows of its own in an offset gap of the archive. */
 	common = end_below(archive->items, archive->count, ret_fork->offset, 0);
 	common = end_below(archive->ships.items, archive->ships.count, ret_fork->offset, common);
+	/* A missing segment is no such gap, so a replica that ends in one may only lag. */
+	if (sc_log_store(archive->log) && ret_fork->offset > s.log.last_offset)
+		common = end_below(archive->unseen.items, archive->unseen.count, ret_fork->offset,
+				   common);
 	if (common)
 		ret_fork->offset = common;
 	ret_fork->log = s.log;

@@ -509,6 +509,20 @@ make_hole() { # b leads, and has archived all but rows 51 to 100, which it dropp
 	[[ $(sc-catchup archive/t | wc -l) == 6 ]]
 }
 
+@test "a replica that ends within a missing segment is told to catch up" {
+	rows 1 3 | lead a --create
+	seal a
+	rows 4 5 | lead a
+	update b
+	rows 6 6 | lead a
+	seal a
+	rm archive/t/sealed/*04-*
+	refused 79 'if it lags' sc-seal b/t --archive archive --take-over
+	update b
+	seal b --take-over
+	[[ $(sc-catchup archive/t | wc -l) == 6 ]]
+}
+
 @test "the claim of an empty location does not replace the archive that an observer has published" {
 	mkdir other
 	rows 1 3 | lead a --create
