@@ -22,6 +22,18 @@ teardown() { sc_teardown; }
 	sc-log read trial/t --payload | cmp - <(seq 5)
 }
 
+@test "after a partial restore, a source resumes before the final hole" {
+	for n in 1 2 3; do
+		echo "[$n,$n]" | sc-log append -q --create --source feed t
+		sc-seal t --archive A --ship
+	done
+	flip A/t/journal/*02-*
+	rm -r t
+	sc-log restore -q t --archive A --partial
+	printf '%s\n' '[1,1]' '[2,2]' '[3,3]' | sc-log append -q --source feed t
+	equal "$(sc-catchup t --from 3 --payload | xargs)" '3 2 3'
+}
+
 @test "the archived copy of a reindexed hole does not expire while the repair fails" {
 	three
 	rm "$(segment t 1001)"

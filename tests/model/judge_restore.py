@@ -130,6 +130,8 @@ class Restore(Judge, commands=("sc-log restore",)):
         elif self.command.has("--partial"):  # the rows after the restored ones are a hole
             log.damaged = set(log.history) - set(timeline(local.tip))
             log.reindexed = frozenset(log.damaged)
+            for row in log.damaged:  # also for any log that is later restored from this one
+                row.source_forgotten |= not self.command.has("--copy")
         if result.status in (0, 1):
             log.aside = frozenset().union(*(source.aside for source in self.evidence if source.stream == local.stream))
         world.tally["restored messages"] += len(log.aside)

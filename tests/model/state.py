@@ -30,7 +30,7 @@ class Row:
     stamp: int  # its append time, unless a log has corrected it
     earliest: int  # the lowest value of the clock or the true time since it was appended
     abandoned: bool = False  # some log gave it up without a copy, on the operator's word
-    source_forgotten: bool = False  # by a reindex, so the source may store it again
+    source_forgotten: bool = False  # by a reindex or a partial restore, so the source may store it again
     was_damaged: bool = False  # in the file of some log
     destroyed: bool = False  # that was after damage, so it must never pass for an offset gap
 
