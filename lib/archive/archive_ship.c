@@ -78,29 +78,57 @@ static int is_within_journal(struct sc_log *log, const struct sc_log_state *stat
 	return rc < 0 ? rc : (rc ? piece.journal : state->journal_first) <= last;
 }
 
-/* Does the archive end with a segment of another copy of the log, which got the same rows in other
- * commits or journals? What follows it here does not follow it there: until our own is there. 1, 0. */
+/*
+ * Whether ITEM is known to be the log's own file. A copy of its directory writes in the same epoch, and a
+ * replica's push keeps any object that has its rows.
+ */
+static bool is_own_segment(const struct sc_archive *archive, const struct sc_log_state *state,
+			   const struct sc_archive_item *item)
+{
+	if (item->epoch != sc_archive_tag(archive))
+		return false;
+	if (sc_log_store(archive->log))
+		return sc_ranges_reach(&archive->uploaded, item->first) > item->last;
+	return item->last < state->sealed_next || item->last < state->floor;
+}
+
+/* Whether the archive's last segment is shown to end with another hash than the log has there. 1, 0. */
+static int has_other_chain(struct sc_archive *archive, struct sc_err *err)
+{
+	const uint64_t last = archive->items[archive->count - 1].last;
+	struct sc_archive_ends ends;
+	int rc = sc_archive_peek(archive, archive->count - 1, &ends, err);
+
+	if (rc < 0) { /* later rows still need a copy if the segment is damaged or offline */
+		const bool is_unreadable = rc == SC_E_DATA || sc_err_is_bad_sector(err) ||
+					   sc_err_has_cause(err, SC_CAUSE_OFFLINE);
+
+		return is_unreadable ? 0 : rc;
+	}
+	rc = sc_blocks_compare(archive->log, last, &ends.chain, NULL);
+	if (rc < 0)
+		rc = sc_blocks_compare_after(archive->log, last, &ends.chain);
+	return rc == SC_CHAIN_OTHER || rc == SC_CHAIN_BROKEN;
+}
+
+/*
+ * Whether the archive ends with a segment of another copy of the log, which got the same rows in other
+ * commits or journals. The log's blocks cannot follow that, so it must first upload a segment. 1, 0.
+ */
 static int is_crossed(struct sc_archive *archive, const struct sc_log_state *state,
 		      struct sc_err *err)
 {
-	struct sc_archive_item *item;
-	struct sc_archive_ends ends;
+	const struct sc_archive_item *item;
 	int rc;
 
 	if (!archive->count)
 		return 0;
 	item = &archive->items[archive->count - 1];
-	if (item->epoch == sc_archive_tag(archive) || archive->chained == item->last)
+	if (archive->chained == item->last || is_own_segment(archive, state, item))
 		return 0;
-	rc = sc_archive_peek(archive, archive->count - 1, &ends, err);
-	/* A damaged segment has no chain to continue, and later rows still need a copy. */
-	if (rc == SC_E_DATA || (rc < 0 && sc_err_is_bad_sector(err)))
-		return is_within_journal(archive->log, state, item->last, err);
+	rc = is_within_journal(archive->log, state, item->last, err);
 	if (rc == 0)
-		rc = sc_blocks_compare(archive->log, item->last, &ends.chain, err);
-	if (rc >= 0)
-		rc = rc == SC_CHAIN_OTHER ? 1
-					  : is_within_journal(archive->log, state, item->last, err);
+		rc = has_other_chain(archive, err);
 	if (rc == 0)
 		archive->chained = item->last;
 	return rc;

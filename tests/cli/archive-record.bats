@@ -201,3 +201,51 @@ expire_rows_and_put_back_store() {
 	sc-seal third/t --archive A
 	sc-log info third/t --json | jq -e '.archive.unarchived_rows == 1'
 }
+
+lead() { seq "$1" "$2" | sc-log append -q t --store "$store" --poll 50ms; }
+
+put_back_owner() { # it gets the archived rows 4 to 6 again, in other commits
+	create_replicated
+	lead 1 3
+	sc-seal t --archive A --force
+	cp -a t copy
+	lead 4 5
+	lead 6 6
+	sc-seal t --archive A --force
+	rm -r t
+	mv copy t
+	sc-log replicate --once t --store "$store"
+}
+
+archive_stays_readable() {
+	lead 7 9
+	sc-seal t --archive A --ship
+	sc-catchup A/t
+	sc-seal t --archive A --force
+	lead 10 12
+	sc-seal t --archive A --ship
+	[[ $(sc-catchup A/t | wc -l) == 12 ]]
+}
+
+@test "an older copy of the owner ships nothing that does not continue the archive's last segment" {
+	put_back_owner
+	archive_stays_readable
+}
+
+@test "nor after it has sealed the rows of that segment itself" {
+	put_back_owner
+	sc-seal t --archive A --force
+	archive_stays_readable
+}
+
+@test "nor does a new owner that has deleted those rows" {
+	create_replicated
+	lead 1 3
+	lead 4 6
+	sc-seal t --archive A --force
+	rm -r t
+	sc-log replicate --once t --store "$store"
+	sc-seal t --archive A --force --take-over
+	sc-log trim t --before 7
+	archive_stays_readable
+}
