@@ -120,9 +120,7 @@ def view_of_log(world: World, log: Log) -> View:
         log.owed -= {row for row in log.archiving.accepted if row.offset < min(start, local.floor)}
     foreign = found.binding & FOREIGN or log.store and found.all & (causes.ELSEWHERE | {"diverged"})
     foreign = foreign or "archive_older" in found.all and archive.epoch < local.epoch  # it may be of another timeline
-    # Reindex has taken their file out of the index, and a killed repair may not have added the new one.
-    unindexed = log.reindexed if "repairing" in log.failed_jobs else frozenset()
-    at_hand = local.rows - unindexed | (set() if foreign else archive.rows)
+    at_hand = local.rows - log.unindexed | (set() if foreign else archive.rows)
     absent, damaged = set(log.history) - at_hand, causes.damaged_rows(world, log)
     lost = absent & (damaged | archive.unreadable)
     excused = absent & (log.owed | log.archiving.dropped) - lost or causes.has_hole(log.history, at_hand | lost)

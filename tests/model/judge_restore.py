@@ -34,7 +34,7 @@ def names_leftover(result: Result, row: Row) -> bool:
 
 class Backup(Judge, commands=("sc-log backup",)):
     def before(self) -> None:
-        self.causes.add("damaged", causes.is_damaged(self.world, self.log))
+        self.causes.add("damaged", causes.is_damaged(self.world, self.log) or self.log.unindexed)
 
     def after(self, result: Result) -> None:
         lost = causes.lost_rows(self.world, self.log) & causes.damaged_rows(self.world, self.log)
@@ -44,7 +44,8 @@ class Backup(Judge, commands=("sc-log backup",)):
             path = os.path.relpath(self.command.operands[1])
             self.world.backups[path] = self.log.copied_to(path)
             self.world.backups[path].forget_state()
-            if left := self.local.rows - self.world.local(self.world.backups[path]).rows:
+            reported = self.log.unindexed if result.status == 1 else frozenset()
+            if left := self.local.rows - reported - self.world.local(self.world.backups[path]).rows:
                 self.fault("not-done", f"did not copy the rows {spans(left)}")
             if self.world.keeps_aside and (left := self.local.aside - files.LogFiles(path, {}).aside):
                 self.fault("aside", f"did not copy the messages {sorted(left)}")

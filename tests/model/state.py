@@ -178,6 +178,11 @@ class Log:
     def stored_ids(self) -> set[str]:
         return {row_id(row.line) for row in self.history}
 
+    @property
+    def unindexed(self) -> frozenset[Row]:
+        """Reindex has taken their file out of the index, and a killed repair may not have added the new one."""
+        return self.reindexed if "repairing" in self.failed_jobs else frozenset()
+
     def stamp(self, row: Row) -> int:
         return self.stamps.get(row, row.stamp)
 
