@@ -82,16 +82,39 @@ int sc_archive_verify_item(struct sc_archive *archive, struct sc_archive_item it
 	return rc < 0 ? rc : SC_E_DATA;
 }
 
-static int note_intact(const struct sc_archive *archive, const struct sc_archive_item *item,
+/* The name of a piece also spans the rows that were given up just before it. Removes those from PIECE. */
+static int narrow_piece(struct sc_archive *archive, struct sc_archive_item *piece,
+			struct sc_err *err)
+{
+	struct sc_archive_blocks *blocks = NULL;
+	struct sc_block block = { .first = 0 };
+	const char *data;
+	int rc = sc_archive_blocks_open(archive, piece, &blocks, err);
+
+	if (rc == 0)
+		rc = sc_archive_blocks_next(blocks, &block, &data, err);
+	sc_archive_blocks_close(blocks);
+	if (rc == 1 && block.first > sc_archive_past(&archive->epoch, piece->first))
+		piece->first = block.first;
+	return MIN(rc, 0);
+}
+
+static int note_intact(struct sc_archive *archive, struct sc_archive_item item,
 		       struct sc_damage *damage, struct sc_err *err)
 {
+	int rc = 0;
+
+	if (item.piece && sc_ranges_overlap(&damage->accepted, item.first, item.last + 1))
+		rc = narrow_piece(archive, &item, err);
+	if (rc < 0)
+		return rc == SC_E_NOLOG ? 0 : rc; /* a segment has replaced it meanwhile */
 	for (size_t i = 0; i < archive->damaged.count; i++) {
 		const struct sc_archive_item *other = &archive->damaged.items[i];
 
-		if (other->first <= item->last && item->first <= other->last)
-			return sc_damage_note_copy(damage, item->first, item->last + 1, err);
+		if (other->first <= item.last && item.first <= other->last)
+			return sc_damage_note_copy(damage, item.first, item.last + 1, err);
 	}
-	return sc_damage_note_intact(damage, SC_RETAIN_ARCHIVE, item->first, item->last + 1, err);
+	return sc_damage_note_intact(damage, SC_RETAIN_ARCHIVE, item.first, item.last + 1, err);
 }
 
 /* As sc_archive_verify_at, but only if the object begins below END. */
@@ -110,7 +133,7 @@ static int verify_below(struct sc_archive *archive, uint64_t offset, uint64_t en
 	*ret_bytes = item.bytes;
 	rc = sc_archive_verify_item(archive, item, err);
 	if (rc == 0 && damage)
-		return note_intact(archive, &item, damage, err);
+		return note_intact(archive, item, damage, err);
 	if (rc == SC_E_DATA)
 		return sc_hidden_verify(archive, item, NULL, err);
 	if (rc == SC_E_NOLOG || (rc < 0 && sc_err_has_cause(err, SC_CAUSE_OFFLINE)))

@@ -22,6 +22,17 @@ teardown() { sc_teardown; }
 	sc-log read trial/t --payload | cmp - <(seq 5)
 }
 
+@test "a piece whose name spans a given-up segment does not undo its acceptance" {
+	three
+	flip "$(segment A/t 2001)"
+	rm -r t
+	sc-log restore -q t --archive A --partial
+	seq 5 | sc-log append -q t
+	sc-seal t --archive A --ship
+	sc-seal t --archive A --scrub 0
+	sc-log check t
+}
+
 @test "after a partial restore, a source resumes before the final hole" {
 	for n in 1 2 3; do
 		echo "[$n,$n]" | sc-log append -q --create --source feed t
