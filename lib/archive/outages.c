@@ -129,13 +129,27 @@ void sc_archive_sides_doubt(const struct sc_archive *archive)
 	(void)sc_sys_unlink(path);
 }
 
-/* Whether a page has an offset gap, or the other segments have one that no take-over has skipped. */
+static uint64_t count_skipped(const struct sc_archive_epoch *epoch, const struct sc_page *page)
+{
+	uint64_t skipped = 0;
+
+	for (size_t i = 0; i < epoch->burn_count; i++) {
+		const struct sc_archive_burn *burn = &epoch->burns[i];
+
+		if (burn->first > page->first && burn->next <= page->last)
+			skipped += burn->next - burn->first;
+	}
+	return skipped;
+}
+
+/* Whether the segments have an offset gap that no take-over has skipped. */
 static bool may_have_hole(const struct sc_archive *archive)
 {
 	for (size_t i = 0; i < archive->pages.count; i++) {
 		const struct sc_page *page = &archive->pages.items[i];
+		const uint64_t absent = page->last + 1 - page->first - page->offsets;
 
-		if (page->offsets < page->last + 1 - page->first)
+		if (absent && absent != count_skipped(&archive->epoch, page))
 			return true;
 	}
 	for (size_t i = 1; i < archive->count; i++) {

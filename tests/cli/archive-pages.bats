@@ -84,6 +84,18 @@ age_head() {
 	[[ $(grep -c pages/ s3.log) == 1 ]]
 }
 
+@test "the gap of a restore within a page costs an idle run no request" {
+	grow 1
+	rm -r t
+	sc-log restore -q t -A A
+	grow 6
+	s3_mock
+	sc-seal t -A s3://bucket --move-archive
+	: >s3.log
+	sc-seal t -A s3://bucket
+	run -1 grep outages s3.log
+}
+
 @test "a damaged page, a missing page and a missing head are rebuilt from the objects" {
 	grow 8 --keep-rows 1
 	cp -r A/t/pages intact
