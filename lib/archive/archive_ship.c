@@ -424,6 +424,8 @@ static int remove_spare(void *arg, uint64_t next, struct sc_err *err)
 		ships->items[i].spare &= ships->items[i].last < next;
 	sc_archive_name(archive, SC_ARCHIVE_JOURNAL, prefix);
 	rc = sc_store_list(archive->store, &what, each_spare, &s, err);
+	if (rc == 0)
+		rc = sc_gate_filter_pieces(archive, &s.go, err);
 	if (rc == 0 && s.go.count) /* after the listing, which may show a new owner's pieces */
 		rc = sc_archive_fence(archive, err);
 	for (size_t i = 0; rc == 0 && i < s.go.count; i++)

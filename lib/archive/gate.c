@@ -26,8 +26,8 @@ bool sc_limits_are_fresh(const struct sc_limits *limits)
 }
 
 /* 1: the store shows that ITEM has the bytes of the log's own file, or of its upload. 0: it does not. */
-static int matches_checksum(struct sc_archive *archive, const struct sc_archive_item *item,
-			    struct sc_err *err)
+static int matches_checksum(struct sc_archive *archive, enum sc_copy copy,
+			    const struct sc_archive_item *item, struct sc_err *err)
 {
 	const struct sc_sealed own = { .first = item->first, .last = item->last };
 	char key[SC_ARCHIVE_KEY];
@@ -37,6 +37,9 @@ static int matches_checksum(struct sc_archive *archive, const struct sc_archive_
 	sc_archive_key(archive, item, key);
 	if (sc_log_open_segment(archive->log, &own, &fd, &size, NULL) == 0 && size == item->bytes) {
 		rc = sc_archive_compare(archive, fd, 0, size, "", key, err);
+		/* Both can have the same damage, as on a file system that shares equal blocks. */
+		if (rc == 0 && copy == SC_COPY_SPARE)
+			rc = sc_segment_verify_fd(fd, key, err);
 		rc = rc == 0 ? 1 : rc;
 	} else if (sc_store_repairs_decay(archive->store)) {
 		rc = sc_store_is_unchanged(archive->store, key, item->bytes, err);
@@ -75,10 +78,10 @@ static int matches_offline(struct sc_archive *archive, const struct sc_archive_i
 }
 
 /* 1: ITEM is intact. 0: it is damaged or missing. */
-static int verify_copy(struct sc_archive *archive, const struct sc_archive_item *item,
-		       struct sc_err *err)
+static int verify_copy(struct sc_archive *archive, enum sc_copy copy,
+		       const struct sc_archive_item *item, struct sc_err *err)
 {
-	int rc = item->piece ? 0 : matches_checksum(archive, item, err);
+	int rc = item->piece ? 0 : matches_checksum(archive, copy, item, err);
 
 	if (rc == 0)
 		rc = matches_rows(archive, item, err);
@@ -96,8 +99,8 @@ static int verify_copy(struct sc_archive *archive, const struct sc_archive_item 
  * *ITEM is damaged or missing. 1 if its damage was accepted and it hides an intact segment with offset AT,
  * which *ITEM becomes; 0.
  */
-static int verify_replacement(struct sc_archive *archive, uint64_t at, struct sc_archive_item *item,
-			      struct sc_err *err)
+static int verify_replacement(struct sc_archive *archive, enum sc_copy copy, uint64_t at,
+			      struct sc_archive_item *item, struct sc_err *err)
 {
 	struct sc_archive_items hidden = { .items = NULL };
 	struct sc_damage damage = { .hash = 0 };
@@ -108,7 +111,7 @@ static int verify_replacement(struct sc_archive *archive, uint64_t at, struct sc
 	at = sc_archive_past(&archive->epoch, at);
 	for (size_t i = 0; rc == 0 && i < hidden.count; i++) {
 		if (hidden.items[i].first <= at && at <= hidden.items[i].last)
-			rc = verify_copy(archive, &hidden.items[i], err);
+			rc = verify_copy(archive, copy, &hidden.items[i], err);
 		if (rc == 1)
 			*item = hidden.items[i];
 	}
@@ -153,9 +156,9 @@ int sc_gate_verify(struct sc_archive *archive, enum sc_copy copy, uint64_t from,
 			continue;
 		}
 		if (!is_verified(archive, copy, &item, at)) {
-			rc = verify_copy(archive, &item, err);
+			rc = verify_copy(archive, copy, &item, err);
 			if (rc == 0)
-				rc = verify_replacement(archive, at, &item, err);
+				rc = verify_replacement(archive, copy, at, &item, err);
 			if (rc == 1 &&
 			    sc_ranges_add(&archive->verified, at, item.last + 1, err) < 0)
 				rc = SC_E_NOMEM;
@@ -172,6 +175,56 @@ int sc_gate_verify(struct sc_archive *archive, enum sc_copy copy, uint64_t from,
 	if (rc >= 0)
 		*ret_next = end;
 	return MIN(rc, 0);
+}
+
+/* The piece that stays and has replaced ITEM, or NULL. */
+static const struct sc_archive_item *find_merged(const struct sc_archive *archive,
+						 const struct sc_archive_item *item)
+{
+	const struct sc_archive_items *ships = &archive->ships;
+	const size_t i = sc_archive_at(ships->items, ships->count, item->last);
+
+	if (item->last < archive->epoch.floor || sc_archive_is_late(&archive->epoch, item))
+		return NULL;
+	if (i == ships->count || ships->items[i].spare || ships->items[i].first > item->first)
+		return NULL;
+	return &ships->items[i];
+}
+
+/* 1: PIECE is intact. 0: it is damaged, missing or offline. */
+static int verify_piece(struct sc_archive *archive, struct sc_archive_item piece,
+			struct sc_err *err)
+{
+	int rc;
+
+	piece.piece = true;
+	rc = sc_archive_verify_item(archive, piece, err);
+	if (rc == 0 || rc == SC_E_DATA || rc == SC_E_NOLOG)
+		return rc == 0;
+	return sc_err_has_cause(err, SC_CAUSE_OFFLINE) ? 0 : rc;
+}
+
+int sc_gate_filter_pieces(struct sc_archive *archive, struct sc_archive_items *pieces,
+			  struct sc_err *err)
+{
+	const struct sc_archive_item *checked = NULL;
+	size_t count = 0;
+	int intact = 0;
+
+	for (size_t i = 0; i < pieces->count; i++) {
+		const struct sc_archive_item *merged = find_merged(archive, &pieces->items[i]);
+
+		if (merged && merged != checked) {
+			checked = merged;
+			intact = verify_piece(archive, *merged, err);
+		}
+		if (intact < 0)
+			return intact;
+		if (!merged || intact)
+			pieces->items[count++] = pieces->items[i];
+	}
+	pieces->count = count;
+	return 0;
 }
 
 int sc_gate_survey(struct sc_archive *archive, enum sc_copy copy, uint64_t from, uint64_t end,

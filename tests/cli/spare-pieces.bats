@@ -75,3 +75,48 @@ restores() {
 	run -65 sc-log restore copy/t -A A --copy
 	equal "$(sc-catchup t --to 6 --payload)" "$(seq 6)"
 }
+
+@test "pieces repair a segment that has the same damage in the log and the archive" {
+	add 10 12
+	spoil flip
+	flip "$(segment t 4)"
+	sc-seal t -A A
+	sc-seal t --scrub 0
+	whole 12
+}
+
+# Ships the rows 10 to 12, as if a kill had interrupted the merging of the first two.
+interrupt_merge() {
+	for row in 10 11 12; do
+		echo "$row" | sc-log append -q t
+		sc-seal t -A A --ship
+	done
+	small=(A/t/journal/*1[01].blocks)
+	merged=${small[0]/10.blocks/11.blocks}
+	cat "${small[@]}" >"$merged"
+}
+
+@test "the next run deletes the pieces that an interrupted merge has left" {
+	interrupt_merge
+	sc-seal t -A A --ship
+	[[ ! -e ${small[0]} && ! -e ${small[1]} ]]
+	whole 12
+}
+
+@test "a damaged merged piece is repaired from the journal" {
+	interrupt_merge
+	flip "$merged" -3
+	sc-seal t -A A --ship
+	whole 12
+}
+
+@test "small pieces stay if both the merged one and the journal are damaged" {
+	interrupt_merge
+	flip "$merged" -3
+	flip t/journal/*10.journal $(($(stat -c %s "$merged") - 3))
+	run -65 sc-seal t -A A --ship
+	run -65 sc-seal t --scrub 0
+	mv "$merged" aside
+	sc-seal t --scrub 0
+	whole 12
+}
