@@ -733,3 +733,13 @@ keeps_good_copy() {
 	sc-seal t --archive A
 	has_rows t 6
 }
+
+@test "a repeated restore replaces a segment that was damaged after its download" {
+	three
+	mkdir -p new/t
+	jq '{stream_id}' t/log.json >new/t/restore.json
+	cp -a t/sealed new/t
+	flip "$(segment new/t 1001)"
+	sc-log restore new/t --archive A --copy
+	sc-log verify new/t
+}

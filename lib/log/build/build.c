@@ -193,13 +193,12 @@ int sc_build_claim(struct sc_build *b, const char *key, const char *value, struc
 }
 
 static int check_segment(struct sc_build *b, const struct sc_build_segment *item, int fd,
-			 const char *path, bool all, struct sc_segment_info *ret_info,
-			 struct sc_err *err)
+			 const char *path, struct sc_segment_info *ret_info, struct sc_err *err)
 {
 	struct sc_segment *segment = NULL;
 	int rc = sc_segment_open_fd(fd, path, &segment, err);
 
-	if (rc == 0 && all)
+	if (rc == 0)
 		rc = sc_segment_verify(segment, err);
 	if (rc == 0) {
 		*ret_info = *sc_segment_info(segment);
@@ -231,7 +230,7 @@ int sc_build_add_segment(struct sc_build *b, const struct sc_build_segment *item
 	fd = open(path, O_RDONLY | O_CLOEXEC);
 	rc = SC_E_DATA;
 	if (fd >= 0 && fstat(fd, &st) == 0 && (uint64_t)st.st_size == item->file_bytes)
-		rc = check_segment(b, item, fd, path, false, ret_info, err);
+		rc = check_segment(b, item, fd, path, ret_info, err);
 	sc_close(&fd);
 	if (rc != SC_E_DATA)
 		return rc;
@@ -244,7 +243,7 @@ int sc_build_add_segment(struct sc_build *b, const struct sc_build_segment *item
 	if (rc == 0 && sc_sys_fsync(fd) < 0)
 		rc = open_failed(temporary, err);
 	if (rc == 0) {
-		rc = check_segment(b, item, fd, temporary, true, ret_info, err);
+		rc = check_segment(b, item, fd, temporary, ret_info, err);
 		if (rc == SC_E_DATA)
 			sc_err_on(err, "object", item->origin);
 	}

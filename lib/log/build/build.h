@@ -58,7 +58,7 @@ struct sc_build_segment {
 	int (*fetch)(void *arg, int fd, const char *path, struct sc_err *err); /* writes the file */
 	void *arg;
 };
-/* Fetches and verifies it, unless it is there. The spans of *RET_INFO are not valid. */
+/* Fetches and verifies it, unless it is there and intact. The spans of *RET_INFO are not valid. */
 int sc_build_add_segment(struct sc_build *b, const struct sc_build_segment *segment,
 			 struct sc_segment_info *ret_info, struct sc_err *err);
 /* Makes that segment the log's first. Call it for each one that is to stay, from the newest. */
