@@ -288,6 +288,36 @@ static uint64_t read_log(struct sc_log *log, uint64_t from, uint64_t end)
 	return MIN(from, end);
 }
 
+static int find_recovered(void *arg, const struct sc_note *note, struct sc_err *err)
+{
+	struct sc_offsets *rows = arg;
+
+	(void)err;
+	if (sc_span_is(note->name, SC_NOTE_LATE) && sc_u64_parse(note->value, &rows->first))
+		rows->next = note->last + 1;
+	return 0;
+}
+
+int sc_gate_verify_recovered(struct sc_log *log, struct sc_err *err)
+{
+	struct sc_losses losses = { .latest_us = 0 };
+	struct sc_offsets rest = { 0, 0 };
+	int rc = sc_log_notes(log, find_recovered, &rest, err);
+
+	if (rc == 0)
+		rc = sc_archive_losses_list(log, &losses, err);
+	while (rc == 0 && rest.first < rest.next) {
+		const struct sc_offsets rows = first_outside(&losses.rows[SC_LOSS_ACCEPTED],
+							     rest.first, rest.next);
+
+		if (read_log(log, rows.first, rows.next) < rows.next)
+			break;
+		rest.first = rows.next;
+	}
+	sc_losses_done(&losses);
+	return rc < 0 ? rc : rest.first >= rest.next;
+}
+
 /*
  * Lowers *END to the first of ROWS, whose loss was accepted, that only an intact object has. The failed
  * read of the log leaves a hint, so the next round repairs the log from that object.

@@ -85,5 +85,10 @@ struct sc_offsets sc_gate_first_spoiled(const struct sc_archive *archive, const 
 struct sc_archive_items;
 /* PIECES are about to be deleted. Omits those that an interrupted merge has left, unless its result is intact. */
 int sc_gate_filter_pieces(struct sc_archive *archive, struct sc_archive_items *pieces, struct sc_err *err);
+/*
+ * Set-aside messages are about to be deleted. 1 if each row of the log's latest recovery is intact, trimmed or
+ * given up; 0.
+ */
+int sc_gate_verify_recovered(struct sc_log *log, struct sc_err *err);
 
 #endif

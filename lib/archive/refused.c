@@ -6,6 +6,7 @@
 #include <sys/param.h>
 #include <xxhash.h>
 
+#include "archive/gate.h"
 #include "archive/losses.h"
 #include "archive/refused_internal.h"
 #include "log/report/side.h"
@@ -17,6 +18,7 @@ struct sync {
 	struct sc_archive *archive;
 	bool verify;
 	bool has_unread; /* a piece of a former owner was damaged or missing */
+	enum { ROWS_UNREAD, ROWS_INTACT, ROWS_IN_DOUBT } recovered_rows;
 	uint64_t holder;
 	uint64_t last; /* the archive's last row */
 	struct sc_side_plan plan;
@@ -338,6 +340,37 @@ static int has_open_loss(struct sc_log *log, uint64_t offset, struct sc_err *err
 	return rc;
 }
 
+static void warn_of_last_copy(const struct sc_archive *archive)
+{
+	struct sc_err warning;
+
+	if (!archive->warn)
+		return;
+	sc_err_set(&warning, SC_E_DATA, "keeping the recovered messages of",
+		   "some of their rows cannot be read");
+	sc_log_err(archive->log, &warning);
+	sc_err_next(&warning, "before you give those rows up, copy the objects in '%s/refused/'",
+		    archive->url);
+	archive->warn(&warning);
+}
+
+/* Sets s->recovered_rows. The offsets of earlier recoveries are unknown, so any loss may be theirs. */
+static int verify_recovered(struct sync *s, struct sc_err *err)
+{
+	int intact, lost;
+
+	if (s->recovered_rows != ROWS_UNREAD)
+		return 0;
+	intact = sc_gate_verify_recovered(s->archive->log, err);
+	if (intact < 0)
+		return intact;
+	if (!intact)
+		warn_of_last_copy(s->archive);
+	lost = has_open_loss(s->archive->log, 0, err);
+	s->recovered_rows = intact && !lost ? ROWS_INTACT : ROWS_IN_DOUBT;
+	return MIN(lost, 0);
+}
+
 /* Lists the old pieces of files that the log lacks, if they are still needed. 1: some wait for rows. */
 static int keep_others(struct sync *s, struct sc_err *err)
 {
@@ -364,8 +397,11 @@ static int keep_others(struct sync *s, struct sc_err *err)
 			piece.until = in_doubt ? 0 : recovered;
 			piece.recovering = 1;
 		}
-		if (is_replaced(s, &piece))
-			continue;
+		if (is_replaced(s, &piece)) {
+			rc = verify_recovered(s, err);
+			if (rc < 0 || s->recovered_rows == ROWS_INTACT)
+				continue;
+		}
 		waits |= is_ours || piece.until;
 		rc = sc_pieces_add(&s->now, piece, err);
 	}

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "archive/gate.h"
 #include "base/file.h"
 #include "json/line.h"
 #include "log/report/side.h"
@@ -88,6 +89,22 @@ static int read_side_file(struct sc_recovery_progress *p, int fd, const char *so
 	return rc;
 }
 
+/* The records of the stored rows will be skipped, and then deleted. */
+static int verify_stored(struct sc_log *log, struct sc_err *err)
+{
+	const int rc = sc_gate_verify_recovered(log, err);
+
+	if (rc != 0)
+		return rc;
+	sc_err_set(err, SC_E_DATA, "cannot resume the recovery of",
+		   "recovered rows are damaged or missing, and its " SC_RECOVERING_FILE
+		   " may be their only copy");
+	sc_log_err(log, err);
+	sc_err_cause(err, SC_CAUSE_DAMAGED);
+	return sc_err_next(err, "copy that file, and before you retry, run: sc-seal %s --scrub 0",
+			   SC_WORD(sc_log_path(log)));
+}
+
 int sc_recovery_progress_read(struct sc_recovery_progress *p, const char *log_path,
 			      const char *source, struct sc_err *err)
 {
@@ -97,6 +114,8 @@ int sc_recovery_progress_read(struct sc_recovery_progress *p, const char *log_pa
 
 	if (rc == 0)
 		rc = sc_log_source(log, sc_span_str(source), &p->stored, err);
+	if (rc == 1)
+		rc = verify_stored(log, err);
 	if (rc >= 0)
 		rc = sc_side_open(log, SC_REFUSED_FILE, path, &fd, err);
 	sc_log_close(log);

@@ -5,7 +5,7 @@
  * file, where each reason ends with its origin: released programs accept no further member in a record.
  *
  * Units     a record is numbered by its line; a row has its offset in the source.
- * Errors    those of opening the log; SC_E_IO, SC_E_NOMEM.
+ * Errors    those of opening the log; SC_E_IO, SC_E_NOMEM. SC_E_DATA: stored rows are unreadable.
  */
 #ifndef SC_CAPTURE_PROGRESS_H
 #define SC_CAPTURE_PROGRESS_H

@@ -54,6 +54,42 @@ restores() {
 	equal "$(find A/t -path '*/refused/*')" ''
 }
 
+# The recovered rows 4 to 9 are only in a damaged segment.
+spoil_recovered() {
+	add 1 3
+	set_aside 4 9
+	upload
+	recover t
+	upload
+	mv A away
+	run sc-seal t --force
+	mv away A
+	cp "$(segment t 4)" intact
+	flip "$(segment t 4)"
+}
+
+@test "recovered messages stay in the archive while their rows are damaged" {
+	spoil_recovered
+	run -65 add 10 12
+	[[ $output == *"copy the objects in"*A/t/refused/* ]]
+	records 4 9 | cmp - A/t/refused/*
+	cp intact "$(segment t 4)"
+	upload --scrub 0
+	add 13 15
+	equal "$(find A/t -path '*/refused/*')" ''
+}
+
+@test "an interrupted recovery keeps its file until its damaged rows are given up" {
+	spoil_recovered
+	records 4 9 >t/refused.recovering.jsonl
+	run -65 recover t
+	records 4 9 | cmp - t/refused.recovering.jsonl
+	run -65 sc-seal t --scrub 0
+	sc-seal t --accept-loss
+	recover t
+	[[ ! -e t/refused.recovering.jsonl ]]
+}
+
 @test "the archive follows the deletion of a record, and of the file" {
 	add 1 3
 	set_aside 4 9

@@ -1,5 +1,7 @@
 """The commands that create a log, add rows to it, or bring a replica up to date."""
 
+import os
+
 import causes
 import files
 from judges import Judge
@@ -183,6 +185,9 @@ class Append(Update, commands=("sc-log append",)):
     def before(self) -> None:
         super().before()
         self.causes.add("overlap", self.command.has("--source") and self.world.appenders)
+        if self.log and os.path.exists(f"{self.log.path}/refused.recovering.jsonl"):  # a resumed recovery reads its rows
+            damaged = {row_id(row.line) for row in causes.damaged_rows(self.world, self.log)}
+            self.causes.add("damaged", damaged & self.world.recovered)
         if self.command.has("--pairs"):  # copied rows no longer come from their source
             self.world.sent.update({row_id(line): 0 for line in self.command.stdin})
         self.must_warn = self.log and causes.is_future(self.world, self.log, self.local.tip) and not self.world.appenders
