@@ -30,7 +30,11 @@ def read_clock(world: World, log: Log) -> None:
     """A run of sc-seal starts. A first one can only compare the clock with the last sealed row, or else the last append."""
     shell, clock = world.shell, log.clock
     idle = idle_times(world, log)
-    if clock.read is None and min(idle) <= DAY or shell.true_time - world.clock_moved >= DAY:
+    if clock.skew != shell.skew:
+        clock.skew, clock.skew_since = shell.skew, shell.true_time
+    # A change that was undone between two runs leaves no trace.
+    has_stood = shell.true_time - min(world.clock_moved, clock.skew_since) >= DAY
+    if clock.read is None and min(idle) <= DAY or has_stood:
         clock.believed = shell.skew
     if max(map(abs, idle)) > DAY - HOUR if clock.read is None else clock.read <= world.clock_moved:
         clock.jumped = shell.true_time

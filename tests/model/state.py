@@ -114,6 +114,8 @@ class Clock:
     read: int | None = None  # the last run that has certainly recorded it
     ran: int | None = None  # the last run that may have
     jumped: int | None = None  # the last run that may have seen a jump
+    skew: int | None = None  # the error of the clock at the last run
+    skew_since: int = 0  # the first of the consecutive runs with that error
     believed: int = 0  # an error of the clock that they are entitled to believe
     in_doubt: bool = False  # the last run may have kept last copies
     withheld: bool = False  # it has certainly done so
