@@ -498,6 +498,8 @@ int sc_holdings_find_fork(struct sc_archive *archive, bool distrust, struct sc_f
 int sc_holdings_check_present(const struct sc_archive *archive, struct sc_err *err);
 /* Refuses an archive with rows that are not the log's, or without rows that only it should have. */
 int sc_holdings_confirm(struct sc_archive *archive, bool distrust, struct sc_err *err);
+/* For a dry handle. SC_E_DATA, LOST or DAMAGED: opening it has shown lost rows or a damaged object. */
+int sc_archive_audit(struct sc_archive *archive, const struct sc_archive_options *options, struct sc_err *err);
 /* ERR says that another log owns the archive. Replaces its advice if a take-over would fail or be unsafe. */
 void sc_holdings_advise_loser(struct sc_archive *archive, struct sc_err *err);
 /* The advice for a log whose archive another copy owns. */

@@ -672,51 +672,6 @@ int sc_holdings_check_join(struct sc_archive *archive, struct sc_log *log, struc
 }
 
 /*
- * Without list.json, a missing object may go unnoticed. An observer can see segments before their owner has
- * written its first list, so it needs one only once it relies on the archive.
- */
-static bool misses_list(const struct sc_archive *archive)
-{
-	/* The start is recorded only after a complete push, which writes the list. */
-	const bool had_list = archive->record.start && archive->record.end;
-
-	if (!archive->no_list || !had_list || archive->unseen.count)
-		return false;
-	return !sc_archive_observes(archive) || sc_settings_of(archive->log)->floor.rows;
-}
-
-/* Only what opening the archive has shown, such as a wrong size. */
-static int audit_objects(struct sc_archive *archive, const struct sc_archive_options *options,
-			 struct sc_err *err)
-{
-	struct sc_damage damage = { .hash = 0 };
-	char key[SC_ARCHIVE_KEY] = "";
-	int rc = sc_damage_read(archive->log, &damage, err);
-
-	if (rc == 0)
-		rc = sc_archive_verify_suspects(archive, options, err);
-	for (size_t i = 0; i < archive->damaged.count; i++) {
-		const struct sc_archive_item *item = &archive->damaged.items[i];
-
-		if (!sc_damage_tolerates(&damage, SC_RETAIN_ARCHIVE, item->first, item->last + 1))
-			(item->piece ? sc_archive_ship_key : sc_archive_key)(archive, item, key);
-	}
-	for (enum sc_archive_file file = 0; file < SC_FILES; file++)
-		if (archive->files[file] == SC_FILE_BAD ||
-		    (file == SC_FILE_LIST && misses_list(archive)))
-			sc_archive_name(archive, sc_archive_file_name(file), key);
-	sc_damage_done(&damage);
-	if (rc < 0 || !key[0])
-		return rc;
-	sc_err_set(err, SC_E_DATA, TRIED, "it is damaged or missing");
-	sc_archive_err(archive, key, err);
-	sc_err_next(err, "repair it with: sc-seal %s --scrub 0",
-		    SC_WORD(sc_log_path(archive->log)));
-	sc_err_cause(err, SC_CAUSE_DAMAGED);
-	return SC_E_DATA;
-}
-
-/*
  * For a replica that knows its archive only from the store. The directory may be on another machine, so
  * its absence does not count. No rows are compared: without a record, that would read the whole log.
  */
@@ -777,9 +732,7 @@ int sc_holdings_audit(struct sc_log *log, uint64_t *ret_next, struct sc_err *err
 			rc = audit_unvisited(log, &record, &options, err);
 	}
 	if (archive)
-		rc = audit_objects(archive, &options, err);
-	if (archive && rc == 0)
-		rc = sc_archive_report_losses(archive, false, &options, err);
+		rc = sc_archive_audit(archive, &options, err);
 	if (archive && ret_next && sc_log_store(log) && sc_archive_observes(archive)) {
 		struct sc_archive_state seen;
 

@@ -45,6 +45,15 @@ teardown() { sc_teardown; }
 	equal "$(sc-catchup t --from 3 --payload | xargs)" '3 2 3'
 }
 
+@test "a damaged object does not hide lost rows from the check" {
+	three
+	sc-log trim t --before 1001
+	truncate -s 100 "$(segment A/t 1001)"
+	rm "$(segment A/t 1)"
+	run -2 sc-log check t
+	[[ $output == *'lost rows at offsets 1 to 1000'* ]]
+}
+
 @test "the archived copy of a reindexed hole does not expire while the repair fails" {
 	three
 	rm "$(segment t 1001)"
