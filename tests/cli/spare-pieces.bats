@@ -120,3 +120,18 @@ interrupt_merge() {
 	sc-seal t --scrub 0
 	whole 12
 }
+
+@test "a repeated restore keeps its journal if the piece is damaged by then" {
+	echo 10 | sc-log append -q t
+	sc-seal t -A A --ship
+	piece=$(echo A/t/journal/*10.blocks)
+	journal=new/$(echo t/journal/*10.journal)
+	mkdir -p new/t/journal
+	jq '{stream_id}' t/log.json >new/t/restore.json
+	cp "$piece" "$journal"
+	flip "$piece" -3
+	run -65 sc-log restore new/t -A A
+	cp "$journal" "$piece"
+	sc-log restore new/t -A A
+	has_rows new/t 10
+}
