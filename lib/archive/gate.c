@@ -298,7 +298,20 @@ static int find_recovered(void *arg, const struct sc_note *note, struct sc_err *
 	return 0;
 }
 
-int sc_gate_verify_recovered(struct sc_log *log, struct sc_err *err)
+/* 1 if those of ROWS that precede the log's first are intact in the archive, or have expired; 0. */
+static int verify_trimmed(struct sc_archive *archive, struct sc_offsets rows, struct sc_err *err)
+{
+	const uint64_t end = MIN(rows.next, sc_settings_of(archive->log)->floor.offset);
+	uint64_t next;
+	int rc;
+
+	if (rows.first >= end)
+		return 1;
+	rc = sc_gate_verify(archive, SC_COPY_SPARE, rows.first, end, &next, err);
+	return rc < 0 ? rc : next >= end;
+}
+
+int sc_gate_verify_recovered(struct sc_log *log, struct sc_archive *archive, struct sc_err *err)
 {
 	struct sc_losses losses = { .latest_us = 0 };
 	struct sc_offsets rest = { 0, 0 };
@@ -306,11 +319,12 @@ int sc_gate_verify_recovered(struct sc_log *log, struct sc_err *err)
 
 	if (rc == 0)
 		rc = sc_archive_losses_list(log, &losses, err);
-	while (rc == 0 && rest.first < rest.next) {
+	while (rc >= 0 && rest.first < rest.next) {
 		const struct sc_offsets rows = first_outside(&losses.rows[SC_LOSS_ACCEPTED],
 							     rest.first, rest.next);
 
-		if (read_log(log, rows.first, rows.next) < rows.next)
+		rc = archive ? verify_trimmed(archive, rows, err) : 1;
+		if (rc != 1 || read_log(log, rows.first, rows.next) < rows.next)
 			break;
 		rest.first = rows.next;
 	}

@@ -86,9 +86,9 @@ struct sc_archive_items;
 /* PIECES are about to be deleted. Omits those that an interrupted merge has left, unless its result is intact. */
 int sc_gate_filter_pieces(struct sc_archive *archive, struct sc_archive_items *pieces, struct sc_err *err);
 /*
- * Set-aside messages are about to be deleted. 1 if each row of the log's latest recovery is intact, trimmed or
- * given up; 0.
+ * Set-aside messages are about to be deleted. 1 if each row of the log's latest recovery is intact or given up; 0.
+ * Trimmed rows are read from ARCHIVE, or count as intact if that is NULL.
  */
-int sc_gate_verify_recovered(struct sc_log *log, struct sc_err *err);
+int sc_gate_verify_recovered(struct sc_log *log, struct sc_archive *archive, struct sc_err *err);
 
 #endif

@@ -361,7 +361,7 @@ static int verify_recovered(struct sync *s, struct sc_err *err)
 
 	if (s->recovered_rows != ROWS_UNREAD)
 		return 0;
-	intact = sc_gate_verify_recovered(s->archive->log, err);
+	intact = sc_gate_verify_recovered(s->archive->log, s->archive, err);
 	if (intact < 0)
 		return intact;
 	if (!intact)
@@ -408,6 +408,25 @@ static int keep_others(struct sync *s, struct sc_err *err)
 	return rc < 0 ? rc : waits;
 }
 
+/* A restore adopts all pieces but the recovered ones. Those stay if it has not read all rows. */
+static int keep_unverified(struct sync *s, struct sc_err *err)
+{
+	const uint64_t first_restored = sc_settings_of(s->archive->log)->floor.offset;
+	const size_t own = s->now.count;
+	int rc = 0;
+
+	if (first_restored <= s->archive->epoch.floor)
+		return 0;
+	for (size_t i = 0; rc == 0 && i < s->old.count; i++) {
+		struct sc_side_piece piece = s->old.items[i];
+
+		piece.holder = s->holder;
+		if (is_replaced(s, &piece) && !lists_file(s->now.items, own, piece.file))
+			rc = sc_pieces_add(&s->now, piece, err);
+	}
+	return rc;
+}
+
 static bool are_same(const struct sc_pieces *a, const struct sc_pieces *b)
 {
 	return a->count == b->count &&
@@ -420,7 +439,9 @@ static int upload(struct sync *s, bool list_is_damaged, struct sc_err *err)
 
 	for (size_t i = s->own.count; rc == 0 && i > 0; i--) /* the older one first */
 		rc = upload_file(s, &s->own.items[i - 1], err);
-	if (rc == 0 && !sc_archive_restores(s->archive)) /* a restore has adopted them all */
+	if (rc == 0 && sc_archive_restores(s->archive))
+		rc = keep_unverified(s, err);
+	else if (rc == 0)
 		rc = waits = keep_others(s, err);
 	if (rc >= 0 && (list_is_damaged || !are_same(&s->old, &s->now)))
 		rc = sc_pieces_write(s->archive, &s->old, &s->now, err);

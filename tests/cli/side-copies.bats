@@ -376,3 +376,45 @@ spoil_recovered() {
 	recover new/t
 	has_rows new/t 6
 }
+
+# The archive has the recovered rows 4 to 9, and their messages too, as after a kill.
+leave_recovered() {
+	add 1 3
+	set_aside 4 9
+	upload
+	recover t
+	upload
+	mkdir left
+	cp -a A/t/refused* left
+	upload --force
+	add 10 12
+	cp -a left/. A/t
+	cp "$(segment t 4)" intact
+}
+
+@test "a partial restore keeps recovered messages until their omitted rows are repaired" {
+	leave_recovered
+	flip "$(segment A/t 4)"
+	rm -r t
+	sc-log restore t --archive A --partial
+	records 4 9 | cmp - A/t/refused/*
+	set_aside 13 13
+	run upload
+	[[ $output == *"copy the objects in"*A/t/refused/* ]]
+	rm t/refused.jsonl
+	run -65 upload --scrub 0
+	grep -q '"message":9' A/t/refused/*
+	cp intact "$(segment A/t 4)"
+	upload --scrub 0
+	add 13 15
+	equal "$(find A/t -path '*/refused/*')" ''
+}
+
+@test "a restore with a limit leaves recovered messages to sc-seal, which deletes them" {
+	leave_recovered
+	rm -r t
+	sc-log restore t --archive A --keep-local 1B
+	restores
+	run -0 upload --scrub 0
+	equal "$output$(find A/t -path '*/refused/*')" ''
+}
