@@ -126,6 +126,47 @@ static int copy_hidden(const struct move *m, const struct sc_archive_item *damag
 	return rc;
 }
 
+static int copy_piece(const struct move *m, struct sc_archive_item piece, struct sc_err *err)
+{
+	char key[SC_ARCHIVE_KEY];
+
+	piece.piece = true;
+	sc_archive_ship_key(m->from, &piece, key);
+	return copy_object(m, key + strlen(m->from->prefix), &piece, err);
+}
+
+static int collect_piece(void *arg, const struct sc_store_item *object, struct sc_err *err)
+{
+	struct sc_archive_found *found = arg;
+	struct sc_archive_item piece;
+
+	if (!sc_archive_ship_parse(found->archive, object, &piece))
+		return 0;
+	return sc_archive_append(&found->ships, &piece, err);
+}
+
+/* An interrupted merge leaves the small pieces, which MERGED hides. */
+static int copy_parts(const struct move *m, struct sc_archive_item merged, struct sc_err *err)
+{
+	struct sc_archive_found found = { .archive = m->from };
+	char prefix[SC_ARCHIVE_KEY];
+	struct sc_store_listing what = { .prefix = prefix };
+	int rc;
+
+	sc_archive_name(m->from, SC_ARCHIVE_JOURNAL, prefix);
+	rc = sc_store_list(m->from->store, &what, collect_piece, &found, err);
+	for (size_t i = 0; rc == 0 && i < found.ships.count; i++) {
+		const struct sc_archive_item piece = found.ships.items[i];
+		const bool is_inside = piece.first >= merged.first && piece.last <= merged.last;
+		const bool is_smaller = piece.last - piece.first < merged.last - merged.first;
+
+		if (is_inside && is_smaller)
+			rc = copy_piece(m, piece, err);
+	}
+	free(found.ships.items);
+	return rc;
+}
+
 /* The take-over that follows rebuilds the damaged pages. */
 static int copy_list(const struct move *m, struct sc_err *err)
 {
@@ -145,8 +186,6 @@ static int copy_objects(const struct move *m, struct sc_err *err)
 {
 	const struct sc_archive *from = m->from;
 	struct sc_archive_epoch epoch = from->epoch;
-	size_t skip = strlen(from->prefix);
-	char key[SC_ARCHIVE_KEY];
 	int rc = sc_store_check_conditions(sc_archive_writable(m->to), m->to->prefix, err);
 
 	for (size_t i = 0; rc == 0 && i < from->count && from->items[i].last < m->end; i++) {
@@ -159,8 +198,9 @@ static int copy_objects(const struct move *m, struct sc_err *err)
 		struct sc_archive_item piece = from->ships.items[i];
 
 		piece.piece = true;
-		sc_archive_ship_key(from, &piece, key);
-		rc = copy_object(m, key + skip, &piece, err);
+		rc = copy_piece(m, piece, err);
+		if (rc == 0 && sc_archive_has_item(&from->damaged, &piece))
+			rc = copy_parts(m, piece, err);
 	}
 	if (rc == 0)
 		rc = copy_object(m,

@@ -135,3 +135,14 @@ interrupt_merge() {
 	sc-log restore new/t -A A
 	has_rows new/t 10
 }
+
+@test "a move copies the small pieces that a damaged merged one hides" {
+	interrupt_merge
+	flip "$merged" -3
+	flip t/journal/*10.journal $(($(stat -c %s "$merged") - 3))
+	mkdir B
+	run -65 sc-seal t -A B --move-archive
+	rm -r A "B/${merged#A/}"
+	sc-seal t --scrub 0
+	archive=B whole 12
+}
