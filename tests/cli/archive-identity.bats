@@ -199,6 +199,22 @@ teardown() { sc_teardown; }
 	sc-log read t --from 201 >/dev/null
 }
 
+@test "a watcher fills an older copy of its archive in which expired rows have returned" {
+	add 1 10
+	sc-seal t --force --archive ar
+	cp -a ar older
+	add 11 20
+	sc-log migrate t --keep-archive 1K
+	start watch sc-seal t --watch --force --interval 1d --archive ar --metrics-file metrics
+	wait_for test -s metrics
+	rm -r ar metrics
+	mv older ar
+	kill -HUP "$pid"
+	wait_for test -s metrics
+	sc-catchup ar/t --verify
+	[[ $(ls ar/t/sealed) == *20.ndjson.zst ]]
+}
+
 @test "a refusal of an S3 archive reaches sc-log check and the metrics" {
 	s3_mock
 	add 1 5

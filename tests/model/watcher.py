@@ -22,6 +22,8 @@ class Watcher:
 
     def round(self) -> bool:
         """False if the round failed, which stops the watcher."""
+        if self.child:
+            self.shell.pass_time(1)  # sc-seal tells its rounds apart by their start, and checks the archive once in each
         command = Command(f"{self.command}{' --force' * bool(self.child)}")
         return perform(self.world, command, self.run).status == 0
 
