@@ -148,6 +148,22 @@ owner_is() { # NODE
 	sc-log check b/t
 }
 
+@test "a follower that saw a missing object reports it until its own next run" {
+	for first in 1 11 21; do
+		rows "$first" $((first + 9)) | lead a --create
+		update b
+		seal a --keep-rows 1
+	done
+	rm archive/t/sealed/*11-*
+	seal b
+	seal a --accept-loss
+	run -2 sc-log check b/t
+	[[ $output == *"run sc-seal --scrub 0 on the archive's owner and then here"* ]]
+	sc-seal a/t --scrub 0
+	sc-seal b/t --scrub 0
+	sc-log check b/t
+}
+
 @test "a follower's full scrub records the rows that the owner has given up" {
 	for first in 1 11 21; do
 		rows "$first" $((first + 9)) | lead a --create

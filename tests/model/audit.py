@@ -215,8 +215,10 @@ def audit_check(world: World, log: Log) -> None:
     if log.saw_other_limits and files.on_s3(archive.path) and "other retention limits" in said:
         failed = failed and failed - {"archive"}  # the check makes no request, so it cannot see that they have changed
     missed_takeover = observes and files.on_s3(archive.path) and local.known_epoch < archive.epoch
-    if missed_takeover and "lost" in files.load(f"{log.path}/archive.json") and "the archive has lost rows" in said:
-        failed = failed and failed - {"archive", "lost"}  # nor can it see that the new owner has put them back
+    missed_acceptance = observes and log.archiving.accepted - log.known_accepted
+    is_outdated = missed_acceptance or missed_takeover and "lost" in files.load(f"{log.path}/archive.json")
+    if is_outdated and "the archive has lost rows" in said:
+        failed = failed and failed - {"archive", "lost"}  # only its own sc-seal learns that they were put back or given up
     if any(f"the archive has lost rows at offsets {row.offset} to" in said for row in archive.unsent):
         failed = failed and failed - {"archive", "lost"}  # its owner could not upload them, and a replica may lag behind them
     doubts = doubts or "lost" in files.load(f"{log.path}/archive-shared.json")  # until the owner leads again

@@ -321,6 +321,7 @@ class Seal(Deleting, commands=("sc-seal",)):
             log.saw_other_limits = False
         if result.status == 0 and (used or self.command.options.get("--scrub") == "0"):
             log.suspects = frozenset()
+            log.known_accepted = frozenset(archiving.accepted)
         stopped_at_log = result.refused and not self.why and world.incident and world.incident.stops_writers
         if used and not (result.killed or stopped_at_log or world.read_only == log.path):
             log.noticed = set() if world.full else set(self.causes.binding)

@@ -153,6 +153,7 @@ class Log:
     reindexed: frozenset[Row] = frozenset()  # those that sc-log reindex has accepted
     dropped_as_copy: frozenset[Row] = frozenset()  # unarchived rows that it deleted while another log owned the archive
     dropped_unconfirmed: frozenset[Row] = frozenset()  # rows that it deleted as unarchived, even if the archive had them
+    known_accepted: frozenset[Row] = frozenset()  # rows that had been given up when its sc-seal last used the archive
     reported: frozenset[Row] = frozenset()  # rows that sc-seal has reported as damaged or lost
     found_in_log: frozenset[Row] = frozenset()  # rows of the damaged files that sc-log check has named, or a full scrub has read
     found_in_archive: frozenset[Row] = frozenset()
