@@ -1,6 +1,7 @@
 """What a run of sc-seal must do about damaged and missing files of rows: repair those that it finds, or report them."""
 
 import itertools
+import os
 
 import causes
 from files import ArchiveFiles
@@ -16,6 +17,7 @@ class Repairs:
         local = world.local(log)
         self.usable = archive.stream == log.stream and not found.all & causes.FOREIGN
         self.owner = self.usable and archive.owner == local.owner
+        self.lacks_record = not os.path.exists(f"{log.path}/archive.json")
         self.in_log, self.in_archive = causes.damaged_rows(world, log), archive.unreadable & set(log.history)
         self.floor = local.floor
         self.has_other_copy = bool(self.in_log & archive.rows)
@@ -53,6 +55,8 @@ class Repairs:
         if result.killed or not world.repairs:
             return
         archive = world.archive(self.path)
+        if log.store and self.lacks_record and not causes.owns_archive(world, log):
+            self.due_in_archive = set()  # a replica that has lost its record only observes, until it leads or takes over
         in_log = causes.damaged_rows(world, log)
         left = {"the log": self.due_in_log & in_log, self.path: {row for row in self.due_in_archive if not archive.covers(row)}}
         for where, rows in left.items():
