@@ -197,19 +197,32 @@ int sc_archive_warn_of_holes(const struct sc_archive *archive, const char *actio
 static int warn_of_rows_left(const struct sc_archive *archive, struct sc_err *err)
 {
 	const char *action = "starting a new archive for";
+	const struct sc_archive_record *record = &archive->record;
+	/* A replica may know the former archive only from its store. */
+	const bool had_rows = record->end || record->held.count ||
+			      sc_archive_status_shipped(archive) ||
+			      (record->shared_epoch && !record->epoch);
+	/* Its trim may also rely on another copy's uploads, and does not record them. */
+	const bool may_have_rows = had_rows || (sc_log_store(archive->log) && record->epoch &&
+						!record->pending);
 	struct sc_log_state state;
 	struct sc_err warning;
-	const int rc = sc_log_state(archive->log, &state, err);
+	int rc;
 
+	if (!may_have_rows)
+		return 0;
+	rc = sc_log_state(archive->log, &state, err);
 	if (rc < 0)
 		return rc;
 	if (state.rows_before) {
 		sc_err_set(&warning, SC_E_PARTIAL, action,
-			   "its rows below offset %" PRIu64 " are only in the former one, '%s'",
-			   state.floor, archive->record.url);
+			   "its rows below offset %" PRIu64 " %s only in the former one, '%s'",
+			   state.floor, had_rows ? "are" : "may be", record->url);
 		sc_log_err(archive->log, &warning);
 		archive->warn(&warning);
 	}
+	if (!had_rows)
+		return 0;
 	return sc_archive_warn_of_holes(archive, action, (struct sc_offsets){ 1, UINT64_MAX }, err);
 }
 
@@ -217,11 +230,7 @@ static int warn_of_rows_left(const struct sc_archive *archive, struct sc_err *er
 static int start_over(struct sc_archive *archive, struct sc_err *err)
 {
 	struct sc_archive_record *record = &archive->record;
-	/* A replica may know the former archive only from its store. */
-	const bool had_rows = record->end || record->held.count ||
-			      sc_archive_status_shipped(archive) ||
-			      (record->shared_epoch && !record->epoch);
-	const int rc = archive->warn && had_rows ? warn_of_rows_left(archive, err) : 0;
+	const int rc = archive->warn ? warn_of_rows_left(archive, err) : 0;
 
 	record->url[0] = record->owner[0] = 0;
 	record->start = record->expiring = 0;

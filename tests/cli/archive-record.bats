@@ -202,6 +202,18 @@ expire_rows_and_put_back_store() {
 	sc-log info third/t --json | jq -e '.archive.unarchived_rows == 1'
 }
 
+@test "a new archive warns of trimmed rows that only a copy of the replica has uploaded" {
+	create_replicated
+	sc-seal t --archive A
+	seq 3 | sc-log append -q t --store "$store" --poll 50ms
+	mkdir copy new
+	cp -a t copy/
+	sc-seal copy/t --force --archive A
+	sc-log trim t --before 2
+	sc-seal t --archive new --new-archive 2>warning
+	has warning "rows below offset 2 may be only in the former one"
+}
+
 lead() { seq "$1" "$2" | sc-log append -q t --store "$store" --poll 50ms; }
 
 put_back_owner() { # it gets the archived rows 4 to 6 again, in other commits
