@@ -91,8 +91,8 @@ def audit_named(world: World, log: Log, stopped: Result) -> None:
         return  # the check makes no request, and sc-seal has not seen this archive yet
     states = {archive.loss_state(row) for row in log.history if first <= row.offset <= last}
     given_up = states & {"accepted", "dropped", "unexplained"}
-    if given_up and log.store and not causes.owns_archive(world, log):
-        return  # the archive's owner keeps the record, and another replica copies it only in a full scrub
+    if given_up and (log.store or world.local(log).is_backup) and not causes.owns_archive(world, log):
+        return  # the archive's owner keeps the record, and another replica or a backup copies it only in a full scrub
     missing = {row for row in log.history if first <= row.offset <= last}
     if missing and missing <= log.dropped_as_copy - archive.unreadable and not world.local(log).epoch:
         return  # the original may yet archive them, so they are no loss until this copy takes its place
