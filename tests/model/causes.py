@@ -82,6 +82,7 @@ def of_archive(world: World, log: Log, archive: ArchiveFiles) -> Causes:
     causes.add("lost", gone & log.owed)
     evident = (gone & log.owed) - archive.broken - archive.unwatched - log.damaged  # damage may not have been found yet
     evident -= archive.absent if log.store and archive.owner != local.owner else set()  # the owner reports those
+    evident -= unexplained(log, evident - archive.absent)
     causes.add("lost", any(not local.starts_at <= row.offset < local.floor for row in evident), binding=True)
     first = min((row.offset for row in archive.rows), default=None)
     holes = {row for row in gone if first and row.offset > first or row in log.archiving.dropped}
@@ -92,6 +93,13 @@ def of_archive(world: World, log: Log, archive: ArchiveFiles) -> Causes:
     # A replica may not have heard yet that another one has started a new archive, without these rows.
     causes.add("archive_older", log.store and archive.owner != local.owner and gone & log.archiving.accepted)
     return causes
+
+
+def unexplained(log: Log, rows: set[Row]) -> set[Row]:
+    """Those ROWS that the log records as a hole without a cause, which is only a warning. The record may have damaged lines."""
+    entries = re.findall(rb'"first":(\d+),"last":(\d+),"state":"(\w+)"', files.read(f"{log.path}/outages.jsonl")[0])
+    latest = {row: state for first, last, state in entries for row in rows if int(first) <= row.offset <= int(last)}
+    return {row for row, state in latest.items() if state == b"unexplained"}
 
 
 def hides_fork(log: Log, local: files.LogFiles, archive: ArchiveFiles) -> bool:
