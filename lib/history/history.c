@@ -375,6 +375,12 @@ static int pass_unassigned(struct sc_history *h, uint64_t end, struct sc_boundar
 	return locate(h, &SC_BOUNDARY_LOG_FROM(end), h->next, here, err);
 }
 
+/* An empty archive spans only skipped offsets, and one that has forked has other rows. */
+static bool may_fill_hole(const struct sc_history *h)
+{
+	return archive_state(h).last_offset && h->next < archive_state(h).common_next;
+}
+
 static int resume(struct sc_history *h, struct sc_err *err);
 
 /*
@@ -396,9 +402,7 @@ static int bypass_hole(struct sc_history *h, struct sc_err *why, struct sc_err *
 	}
 	if (rc == 0 && here.place == SC_BOUNDARY_LOG)
 		return resume(h, err);
-	/* Where the two have forked, the archive has other rows at these offsets. */
-	if (rc == 0 && here.place == SC_BOUNDARY_ARCHIVE &&
-	    h->next < archive_state(h).common_next) {
+	if (rc == 0 && here.place == SC_BOUNDARY_ARCHIVE && may_fill_hole(h)) {
 		const uint64_t start = sc_archive_hole_start(h->archive, h->log, h->next, end);
 
 		leave(h);

@@ -204,3 +204,15 @@ partly_replaced() {
 	has_rows A/t 9
 	sc-log check t
 }
+
+@test "the offsets that a restore skipped in an empty archive do not hide a hole in the log" {
+	sc-log create t
+	sc-seal t -A A
+	sc-log restore -q other/t -A A
+	for row in 1 2 3; do
+		echo $row | sc-log append -q t
+		sc-seal t --force
+	done
+	rm "$(segment t 2)"
+	run -65 sc-catchup t
+}
