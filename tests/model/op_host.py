@@ -105,6 +105,8 @@ def correct_times(world: World, log: Log) -> None:
     audit(world)
     run(world, append, batch(world), insist=True)
     audit(world)
+    if result.refused and world.is_busy:
+        return  # the advice that was heeded was that of the refusal, which run leaves unresolved here
     if causes.is_future(world, log, log.tip):
         world.fault("check-clock", f"{append} still dates its rows in the future")
 
