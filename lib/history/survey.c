@@ -102,6 +102,8 @@ int sc_survey_refuse_lost(const struct sc_archive *archive, const struct sc_log 
 
 	sc_archive_state(archive, &kept);
 	first = sc_survey_rows_end(kept);
+	if (kept.lost_tail && !kept.shipped) /* pieces after a lost segment may be intact */
+		first = MAX(kept.lost_tail, kept.first_offset);
 	sc_err_set(err, SC_E_REFUSED, "cannot read",
 		   "neither the log nor its archive '%s' holds the rows from offset %llu to %llu",
 		   kept.url, (unsigned long long)first, (unsigned long long)next - 1);

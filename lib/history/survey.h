@@ -15,7 +15,7 @@ int sc_survey_hole(struct sc_archive *archive, struct sc_log *log, uint64_t offs
 		   struct sc_boundary *ret_boundary, struct sc_err *err);
 /* Whether ARCHIVE counts as many rows before OFFSET as LOG does before END, its floor or the end of a hole. */
 bool sc_survey_is_gap(struct sc_archive *archive, struct sc_log *log, uint64_t offset, uint64_t end);
-/* SC_E_REFUSED for the rows from the end of ARCHIVE to below NEXT. */
+/* SC_E_REFUSED for the rows from the end of ARCHIVE, or its lost last segment, to below NEXT. */
 int sc_survey_refuse_lost(const struct sc_archive *archive, const struct sc_log *log, uint64_t next,
 			  struct sc_err *err);
 

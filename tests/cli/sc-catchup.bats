@@ -596,3 +596,19 @@ without() {
 	LD_LIBRARY_PATH="$PWD/broken" sc-catchup "$shelf/t" >got
 	same all got
 }
+
+@test "the rows lost between archive and log include a missing last segment" {
+	mkdir vault
+	sc-log create short
+	for _ in 1 2; do
+		seq 3 | sc-log append short
+		sc-seal short --force --archive vault
+	done
+	seq 3 | sc-log append short
+	sc-log trim short --before 9 --drop-unarchived
+	rm vault/short/sealed/*4-*6.ndjson.zst
+	run -79 sc-catchup short
+	[[ $output == *"offset 4 to 8; stop before them with --to 3,"* ]]
+	run -0 sc-catchup short --to 3
+	[ "${#lines[@]}" -eq 3 ]
+}
