@@ -473,7 +473,7 @@ static int earliest(struct sc_history *h, uint64_t *ret_first, struct sc_err *er
 	if (h->shared && archive_state(h).next_offset < state.floor)
 		h->stale = true; /* it may have received its first rows since */
 	rc = look(h, &kept, err);
-	if (rc == 0 && kept.first_offset < kept.next_offset && kept.first_offset < *ret_first)
+	if (rc == 0 && kept.last_offset && kept.first_offset < *ret_first)
 		*ret_first = kept.first_offset;
 	return rc;
 }
@@ -564,7 +564,7 @@ int sc_history_bounds(struct sc_history *h, uint64_t *ret_first, uint64_t *ret_n
 	rc = sc_log_state(h->log, &state, err);
 	if (rc < 0)
 		return rc;
-	*ret_first = kept.first_offset < kept.next_offset && kept.first_offset < state.first_offset
+	*ret_first = kept.last_offset && kept.first_offset < state.first_offset
 			     ? kept.first_offset
 			     : state.first_offset;
 	*ret_next = state.next_offset;

@@ -7,8 +7,9 @@
 
 uint64_t sc_survey_rows_end(struct sc_archive_state kept)
 {
-	return kept.last_offset >= kept.first_offset && kept.last_offset ? kept.last_offset + 1
-									 : kept.next_offset;
+	if (!kept.last_offset) /* a former owner may have assigned the offsets that were skipped */
+		return kept.first_offset;
+	return kept.last_offset >= kept.first_offset ? kept.last_offset + 1 : kept.next_offset;
 }
 
 int sc_history_survey(struct sc_archive *archive, uint64_t offset, struct sc_extent *ret_extent,

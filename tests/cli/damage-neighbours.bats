@@ -215,4 +215,10 @@ partly_replaced() {
 	done
 	rm "$(segment t 2)"
 	run -65 sc-catchup t
+	sc-log trim t --before 3 --drop-unarchived
+	run -79 sc-catchup t --from 1
+	[[ $output == *'from offset 1 to 2;'* ]]
+	[[ $(sc-catchup t) == '[3,3]' ]]
+	echo 4 | sc-log append -q other/t
+	[[ $(sc-catchup -q other/t --from 1) == '[1048577,4]' ]]
 }
