@@ -68,6 +68,9 @@ def forget(damage: Damage) -> None:
 
 def put_back(world: World, path: str, saved: str) -> None:
     world.shell.sh(f"cp -a {saved} {path}")
+    directory = os.path.dirname(path)
+    if os.stat(path).st_uid != os.stat(directory).st_uid:  # the log has changed its owner since the file was saved
+        world.shell.sh(f"chown --reference={directory} {path}")
     world.audited.clear()
 
 
