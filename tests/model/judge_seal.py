@@ -171,7 +171,8 @@ class Seal(Deleting, commands=("sc-seal",)):
             if warning.get("tried") == "continuing without the oldest rows of":
                 rows = {row for row in self.log.owed if row.abandoned and warning["first"] <= row.offset <= warning["last"]}
                 self.give_up(rows, result)
-                if "lost" in self.causes.binding - causes.of_archive(self.world, self.log, self.archive).binding:
+                remaining = causes.of_archive(self.world, self.log, self.world.archive(self.path))
+                if "lost" in self.causes.binding - remaining.binding:
                     self.causes.binding.remove("lost")
         if result.status == 0 and "lost" in self.causes.binding and (released := self.released_rows()):
             self.log.owed -= released
@@ -381,7 +382,7 @@ class Seal(Deleting, commands=("sc-seal",)):
         in_use = [log for log in self.world.logs.values() if self.world.local(log).is_backup]
         backups = [b for b in [*self.world.backups.values(), *in_use] if b.stream == self.log.stream]
         backups = [b for b in backups if b.archive == self.path or b.store and b.store is self.log.store]
-        for peer in self.world.peers(self.log) + backups:
+        for peer in [self.log, *self.world.peers(self.log), *backups]:
             peer.owed -= rows - self.world.local(peer).rows
         if result.status == 0 or self.command.has("--new-archive"):
             self.log.archiving.drop(rows)
