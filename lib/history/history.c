@@ -12,27 +12,11 @@
 #include "archive/archive_url.h"
 #include "archive/holdings.h"
 #include "archive/verify.h"
+#include "history/history_internal.h"
 #include "history/prove_internal.h"
 #include "history/survey.h"
 
 #define TRIED "cannot read"
-
-struct sc_history {
-	const struct sc_store_settings *settings;
-	char *url;                  /* where the archive is looked for; NULL: nowhere */
-	struct sc_err *unknown;     /* with an empty URL: why the log's note does not tell that */
-	struct sc_log *log;         /* NULL: an archive alone */
-	struct sc_archive *archive; /* NULL: not needed yet */
-	/* of the two at most one is open */
-	struct sc_reader *log_reader;
-	struct sc_archive_reader *archive_reader;
-	uint64_t seam; /* the archive's reader hands over to the log here */
-	uint64_t next; /* of the next row, or lower when rows are missing there */
-	uint64_t end;  /* what is wanted */
-	bool stale;    /* the archive is to be seen anew before it is said what it holds */
-	bool shared;   /* by sc_history_share: url, log and archive are borrowed */
-	const struct sc_segment_skip *skip;
-};
 
 /* The archive that sc-seal noted in the log. A note that does not tell it matters when the archive
  * is needed, as an archive that cannot be reached: what the log holds is there all the same. */
@@ -161,8 +145,7 @@ void sc_history_skip(struct sc_history *h, const struct sc_segment_skip *skip)
 	h->skip = skip;
 }
 
-/* The archive as it is now. */
-static int look(struct sc_history *h, struct sc_archive_state *ret_state, struct sc_err *err)
+int sc_history_look(struct sc_history *h, struct sc_archive_state *ret_state, struct sc_err *err)
 {
 	int rc = 0;
 
@@ -202,13 +185,13 @@ int sc_history_refresh(struct sc_history *h, struct sc_err *err)
 	struct sc_archive_state kept;
 
 	h->stale = true;
-	return look(h, &kept, err);
+	return sc_history_look(h, &kept, err);
 }
 
 int sc_history_archive(struct sc_history *h, struct sc_archive **ret_archive, struct sc_err *err)
 {
 	struct sc_archive_state kept;
-	int rc = h->url ? look(h, &kept, err) : 0;
+	int rc = h->url ? sc_history_look(h, &kept, err) : 0;
 
 	if (rc == 0)
 		*ret_archive = h->archive;
@@ -251,7 +234,7 @@ static int locate(struct sc_history *h, const struct sc_log_state *state, uint64
 	if (ret_boundary->place != SC_BOUNDARY_SURVEY)
 		return 0;
 	h->stale = true;
-	rc = look(h, &kept, err);
+	rc = sc_history_look(h, &kept, err);
 	if (rc == 0)
 		rc = sc_history_survey(h->archive, offset, &extent, err);
 	*ret_boundary = sc_boundary_find(state, &extent, offset, 0);
@@ -450,8 +433,7 @@ static int resume(struct sc_history *h, struct sc_err *err)
 	return enter(h, &why) < 0 ? bypass_hole(h, &why, err) : 0;
 }
 
-/* The first offset of all, once it was seen where that is. */
-static int earliest(struct sc_history *h, uint64_t *ret_first, struct sc_err *err)
+int sc_history_earliest(struct sc_history *h, uint64_t *ret_first, struct sc_err *err)
 {
 	struct sc_archive_state kept;
 	struct sc_log_state state;
@@ -472,7 +454,7 @@ static int earliest(struct sc_history *h, uint64_t *ret_first, struct sc_err *er
 		return 0; /* the log holds all that there ever was */
 	if (h->shared && archive_state(h).next_offset < state.floor)
 		h->stale = true; /* it may have received its first rows since */
-	rc = look(h, &kept, err);
+	rc = sc_history_look(h, &kept, err);
 	if (rc == 0 && kept.last_offset && kept.first_offset < *ret_first)
 		*ret_first = kept.first_offset;
 	return rc;
@@ -485,7 +467,7 @@ int sc_history_begin(struct sc_history *h, uint64_t from, uint64_t end, struct s
 	h->next = from;
 	h->end = end;
 	if (!from)
-		rc = earliest(h, &h->next, err);
+		rc = sc_history_earliest(h, &h->next, err);
 	return rc < 0 ? rc : resume(h, err);
 }
 
@@ -569,169 +551,6 @@ int sc_history_bounds(struct sc_history *h, uint64_t *ret_first, uint64_t *ret_n
 			     : state.first_offset;
 	*ret_next = state.next_offset;
 	return 0;
-}
-
-/*
- * The first offset appended at or after WHEN, when that may lie below the log's first row: of the
- * archive's, or, when all of those are older, of the log's. When rows are missing between the two
- * it is not known which, so it is theirs.
- */
-static int archived_at(struct sc_history *h, int64_t when_us, bool start, uint64_t *ret_offset,
-		       struct sc_err *err)
-{
-	struct sc_archive_state kept;
-	struct sc_log_state state;
-	int rc = look(h, &kept, err);
-
-	if (rc == 0)
-		rc = start ? sc_archive_offset_since(h->archive, when_us, ret_offset, err)
-			   : sc_archive_offset_at(h->archive, when_us, ret_offset, err);
-	if (rc == 0)
-		rc = sc_log_state(h->log, &state, err);
-	if (rc == 0 && *ret_offset == kept.next_offset && kept.next_offset >= state.first_offset)
-		rc = sc_log_offset_at(h->log, when_us, ret_offset, err);
-	return rc;
-}
-
-/* Is a row that was appended at or after WHEN perhaps not in the log? */
-static bool below_log(const struct sc_log_state *state, int64_t when_us)
-{
-	return state->rows_before && (!state->rows || when_us <= state->first_us);
-}
-
-/* The search in the log has met damage, as ERR says. The archive has the same rows and times. */
-static int search_archive(struct sc_history *h, int64_t when_us, uint64_t *ret_offset,
-			  struct sc_err *err)
-{
-	struct sc_archive_state kept;
-	struct sc_err ignored;
-	bool found = h->url && look(h, &kept, &ignored) == 0 &&
-		     sc_archive_offset_at(h->archive, when_us, ret_offset, &ignored) == 0 &&
-		     *ret_offset < MIN(kept.next_offset, kept.common_next);
-
-	return found ? 0 : err->code;
-}
-
-/* As sc_range_resolve, but the archive answers for a time that lies in damaged rows. */
-static int resolve_local(struct sc_history *h, struct sc_range range, bool follow,
-			 uint64_t *ret_from, uint64_t *ret_end, struct sc_err *err)
-{
-	uint64_t since = 0, until = UINT64_MAX, at;
-	struct sc_err why;
-	int rc = sc_range_resolve(&range, h->log, follow, ret_from, ret_end, &why);
-
-	if (rc < 0 && sc_damage_caused(&why)) {
-		if (range.since_given && sc_log_offset_at(h->log, range.since_us, &at, &why) < 0)
-			range.since_given = search_archive(h, range.since_us, &since, &why) < 0;
-		if (range.until_given && sc_log_offset_at(h->log, range.until_us, &at, &why) < 0)
-			range.until_given = search_archive(h, range.until_us, &until, &why) < 0;
-		rc = sc_range_resolve(&range, h->log, follow, ret_from, ret_end, &why);
-	}
-	if (rc < 0 && err)
-		*err = why;
-	if (rc < 0)
-		return rc;
-	*ret_from = MAX(*ret_from, since);
-	*ret_end = MIN(*ret_end, until);
-	return 0;
-}
-
-int sc_history_range(struct sc_history *h, const struct sc_range *range, bool follow,
-		     uint64_t *ret_from, uint64_t *ret_end, struct sc_err *err)
-{
-	struct sc_log_state state;
-	uint64_t from, end, at;
-	int rc;
-
-	if (!h->log)
-		return sc_archive_range(h->archive, range, ret_from, ret_end, err);
-	rc = sc_log_state(h->log, &state, err);
-	if (rc == 0)
-		rc = resolve_local(h, *range, follow, &from, &end, err);
-	if (rc < 0)
-		return rc;
-	if (h->url && range->from < state.first_offset &&
-	    (!range->since_given || below_log(&state, range->since_us))) {
-		rc = range->from ? 0 : earliest(h, &from, err);
-		if (range->from)
-			from = range->from;
-		if (rc == 0 && range->since_given) {
-			rc = archived_at(h, range->since_us, true, &at, err);
-			from = rc == 0 && at > from ? at : from;
-		}
-		if (rc == 0 && range->until_given && below_log(&state, range->until_us)) {
-			rc = archived_at(h, range->until_us, false, &at, err);
-			end = rc == 0 && at < end ? at : end;
-		}
-		if (rc < 0)
-			return rc;
-	}
-	*ret_from = from;
-	*ret_end = end;
-	return 0;
-}
-
-/* The archive's row that has N rows before it, or its first; the end when there is none. */
-static int archived_row(struct sc_history *h, uint64_t n, uint64_t *ret_offset, struct sc_err *err)
-{
-	struct sc_archive_state kept;
-	int rc = look(h, &kept, err);
-
-	return rc < 0 ? rc : sc_archive_row_offset(h->archive, n, ret_offset, err);
-}
-
-/* The count is in the last segment. If that is lost, reading it reports the missing offsets. */
-static int archived_rows(struct sc_history *h, uint64_t *ret_rows, struct sc_err *err)
-{
-	uint64_t lost = archive_state(h).lost_tail;
-	int rc = lost ? sc_history_begin(h, lost, UINT64_MAX, err) : 0;
-
-	return rc < 0 ? rc : sc_archive_count_rows(h->archive, ret_rows, err);
-}
-
-int sc_history_last(struct sc_history *h, uint64_t count, uint64_t *ret_from, struct sc_err *err)
-{
-	struct sc_log_state state;
-	uint64_t all;
-	int rc;
-
-	if (!h->log) {
-		rc = archived_rows(h, &all, err);
-		return rc < 0 ? rc : archived_row(h, count < all ? all - count : 0, ret_from, err);
-	}
-	if (!h->url)
-		return sc_range_last(h->log, count, ret_from, err);
-	rc = sc_log_state(h->log, &state, err);
-	if (rc < 0)
-		return rc;
-	all = state.rows_before + state.rows;
-	if (count <= state.rows || !state.rows_before) {
-		rc = sc_range_last(h->log, count, ret_from, err);
-		if (rc != SC_E_DATA)
-			return rc;
-	}
-	return archived_row(h, count < all ? all - count : 0, ret_from, err);
-}
-
-int sc_history_select(struct sc_history *h, const struct sc_selection *selection, bool follow,
-		      uint64_t *ret_from, uint64_t *ret_end, struct sc_err *err)
-{
-	struct sc_range range = selection->range;
-	struct sc_log_state state;
-	int rc = 0;
-
-	if (selection->last) {
-		range.from_given = true;
-		rc = sc_history_last(h, (uint64_t)selection->last, &range.from, err);
-	}
-	if (rc == 0)
-		rc = sc_history_range(h, &range, follow, ret_from, ret_end, err);
-	if (rc < 0 || !h->log || range.from)
-		return rc;
-	/* Starting at the log's first row must not hide that the files before it are lost. */
-	rc = sc_log_state(h->log, &state, err);
-	return rc < 0 || *ret_from != state.first_offset ? rc
-							 : sc_range_check_earliest(h->log, err);
 }
 
 /* One part of what is to be proved, from *AT on, where h stands. *AT becomes the end of it. 0,

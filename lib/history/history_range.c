@@ -1,0 +1,172 @@
+/* history_range.c: resolving times and row counts to offsets, across a log and its archive. */
+#include "history/history_internal.h"
+
+#include <sys/param.h>
+
+#include "log/seal/damage.h"
+
+/*
+ * The first offset appended at or after WHEN, when that may lie below the log's first row: of the
+ * archive's, or, when all of those are older, of the log's. When rows are missing between the two
+ * it is not known which, so it is theirs.
+ */
+static int archived_at(struct sc_history *h, int64_t when_us, bool start, uint64_t *ret_offset,
+		       struct sc_err *err)
+{
+	struct sc_archive_state kept;
+	struct sc_log_state state;
+	int rc = sc_history_look(h, &kept, err);
+
+	if (rc == 0)
+		rc = start ? sc_archive_offset_since(h->archive, when_us, ret_offset, err)
+			   : sc_archive_offset_at(h->archive, when_us, ret_offset, err);
+	if (rc == 0)
+		rc = sc_log_state(h->log, &state, err);
+	if (rc == 0 && *ret_offset == kept.next_offset && kept.next_offset >= state.first_offset)
+		rc = sc_log_offset_at(h->log, when_us, ret_offset, err);
+	return rc;
+}
+
+/* Is a row that was appended at or after WHEN perhaps not in the log? */
+static bool below_log(const struct sc_log_state *state, int64_t when_us)
+{
+	return state->rows_before && (!state->rows || when_us <= state->first_us);
+}
+
+/* The search in the log has met damage, as ERR says. The archive has the same rows and times. */
+static int search_archive(struct sc_history *h, int64_t when_us, uint64_t *ret_offset,
+			  struct sc_err *err)
+{
+	struct sc_archive_state kept;
+	struct sc_err ignored;
+	bool found = h->url && sc_history_look(h, &kept, &ignored) == 0 &&
+		     sc_archive_offset_at(h->archive, when_us, ret_offset, &ignored) == 0 &&
+		     *ret_offset < MIN(kept.next_offset, kept.common_next);
+
+	return found ? 0 : err->code;
+}
+
+/* As sc_range_resolve, but the archive answers for a time that lies in damaged rows. */
+static int resolve_local(struct sc_history *h, struct sc_range range, bool follow,
+			 uint64_t *ret_from, uint64_t *ret_end, struct sc_err *err)
+{
+	uint64_t since = 0, until = UINT64_MAX, at;
+	struct sc_err why;
+	int rc = sc_range_resolve(&range, h->log, follow, ret_from, ret_end, &why);
+
+	if (rc < 0 && sc_damage_caused(&why)) {
+		if (range.since_given && sc_log_offset_at(h->log, range.since_us, &at, &why) < 0)
+			range.since_given = search_archive(h, range.since_us, &since, &why) < 0;
+		if (range.until_given && sc_log_offset_at(h->log, range.until_us, &at, &why) < 0)
+			range.until_given = search_archive(h, range.until_us, &until, &why) < 0;
+		rc = sc_range_resolve(&range, h->log, follow, ret_from, ret_end, &why);
+	}
+	if (rc < 0 && err)
+		*err = why;
+	if (rc < 0)
+		return rc;
+	*ret_from = MAX(*ret_from, since);
+	*ret_end = MIN(*ret_end, until);
+	return 0;
+}
+
+int sc_history_range(struct sc_history *h, const struct sc_range *range, bool follow,
+		     uint64_t *ret_from, uint64_t *ret_end, struct sc_err *err)
+{
+	struct sc_log_state state;
+	uint64_t from, end, at;
+	int rc;
+
+	if (!h->log)
+		return sc_archive_range(h->archive, range, ret_from, ret_end, err);
+	rc = sc_log_state(h->log, &state, err);
+	if (rc == 0)
+		rc = resolve_local(h, *range, follow, &from, &end, err);
+	if (rc < 0)
+		return rc;
+	if (h->url && range->from < state.first_offset &&
+	    (!range->since_given || below_log(&state, range->since_us))) {
+		rc = range->from ? 0 : sc_history_earliest(h, &from, err);
+		if (range->from)
+			from = range->from;
+		if (rc == 0 && range->since_given) {
+			rc = archived_at(h, range->since_us, true, &at, err);
+			from = rc == 0 && at > from ? at : from;
+		}
+		if (rc == 0 && range->until_given && below_log(&state, range->until_us)) {
+			rc = archived_at(h, range->until_us, false, &at, err);
+			end = rc == 0 && at < end ? at : end;
+		}
+		if (rc < 0)
+			return rc;
+	}
+	*ret_from = from;
+	*ret_end = end;
+	return 0;
+}
+
+/* The archive's row that has N rows before it, or its first; the end when there is none. */
+static int archived_row(struct sc_history *h, uint64_t n, uint64_t *ret_offset, struct sc_err *err)
+{
+	struct sc_archive_state kept;
+	int rc = sc_history_look(h, &kept, err);
+
+	return rc < 0 ? rc : sc_archive_row_offset(h->archive, n, ret_offset, err);
+}
+
+/* The count is in the last segment. If that is lost, reading it reports the missing offsets. */
+static int archived_rows(struct sc_history *h, uint64_t *ret_rows, struct sc_err *err)
+{
+	struct sc_archive_state kept;
+	int rc = 0;
+
+	sc_archive_state(h->archive, &kept);
+	if (kept.lost_tail)
+		rc = sc_history_begin(h, kept.lost_tail, UINT64_MAX, err);
+	return rc < 0 ? rc : sc_archive_count_rows(h->archive, ret_rows, err);
+}
+
+int sc_history_last(struct sc_history *h, uint64_t count, uint64_t *ret_from, struct sc_err *err)
+{
+	struct sc_log_state state;
+	uint64_t all;
+	int rc;
+
+	if (!h->log) {
+		rc = archived_rows(h, &all, err);
+		return rc < 0 ? rc : archived_row(h, count < all ? all - count : 0, ret_from, err);
+	}
+	if (!h->url)
+		return sc_range_last(h->log, count, ret_from, err);
+	rc = sc_log_state(h->log, &state, err);
+	if (rc < 0)
+		return rc;
+	all = state.rows_before + state.rows;
+	if (count <= state.rows || !state.rows_before) {
+		rc = sc_range_last(h->log, count, ret_from, err);
+		if (rc != SC_E_DATA)
+			return rc;
+	}
+	return archived_row(h, count < all ? all - count : 0, ret_from, err);
+}
+
+int sc_history_select(struct sc_history *h, const struct sc_selection *selection, bool follow,
+		      uint64_t *ret_from, uint64_t *ret_end, struct sc_err *err)
+{
+	struct sc_range range = selection->range;
+	struct sc_log_state state;
+	int rc = 0;
+
+	if (selection->last) {
+		range.from_given = true;
+		rc = sc_history_last(h, (uint64_t)selection->last, &range.from, err);
+	}
+	if (rc == 0)
+		rc = sc_history_range(h, &range, follow, ret_from, ret_end, err);
+	if (rc < 0 || !h->log || range.from)
+		return rc;
+	/* Starting at the log's first row must not hide that the files before it are lost. */
+	rc = sc_log_state(h->log, &state, err);
+	return rc < 0 || *ret_from != state.first_offset ? rc
+							 : sc_range_check_earliest(h->log, err);
+}
