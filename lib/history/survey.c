@@ -109,8 +109,10 @@ int sc_survey_refuse_lost(const struct sc_archive *archive, const struct sc_log 
 		   "neither the log nor its archive '%s' holds the rows from offset %llu to %llu",
 		   kept.url, (unsigned long long)first, (unsigned long long)next - 1);
 	sc_log_err(log, err);
-	sc_err_next(err, "stop before them with --to %llu, or start after them with --from %llu",
-		    (unsigned long long)first - 1, (unsigned long long)next);
+	sc_err_next(err, "start after them with --from %llu", (unsigned long long)next);
+	if (first > kept.first_offset)
+		sc_err_next(err, "stop before them with --to %llu, or %s",
+			    (unsigned long long)first - 1, sc_err_advice(err));
 	sc_err_cause(err, SC_CAUSE_GAP);
 	sc_err_range(err, first, next - 1);
 	return SC_E_REFUSED;

@@ -612,3 +612,15 @@ without() {
 	run -0 sc-catchup short --to 3
 	[ "${#lines[@]}" -eq 3 ]
 }
+
+@test "the advice for lost rows has no --to if no row precedes them" {
+	mkdir vault
+	seq 3 | sc-log append --create short
+	sc-seal short --force --archive vault
+	seq 3 | sc-log append short
+	sc-log trim short --before 6 --drop-unarchived
+	rm vault/short/sealed/*
+	run -79 sc-catchup short
+	[[ $output == *'offset 1 to 5; start after them with --from 6' ]]
+	[[ $(sc-catchup short --from 6) == '[6,3]' ]]
+}
