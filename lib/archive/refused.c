@@ -300,6 +300,15 @@ static void warn_of_repeats(const struct sc_archive *archive)
 	archive->warn(&warning);
 }
 
+/* Whether the archive changed owners before it had the rows that replace PIECE. Others may have their offsets. */
+static bool lost_its_rows(const struct sc_archive_epoch *epoch, const struct sc_side_piece *piece)
+{
+	for (size_t i = 0; piece->holder && i < epoch->burn_count; i++)
+		if (epoch->burns[i].epoch > piece->holder && epoch->burns[i].from <= piece->until)
+			return true;
+	return false;
+}
+
 /* As adopt, for a log that has a history of its own. */
 static int adopt_unrecovered(struct sync *s, struct sc_err *err)
 {
@@ -307,8 +316,13 @@ static int adopt_unrecovered(struct sync *s, struct sc_err *err)
 	uint64_t bytes, recovered = 0;
 	int rc = claim_recovered(s, err);
 
-	for (size_t i = 0; i < s->old.count; i++)
-		has_foreign |= s->old.items[i].holder != s->holder;
+	for (size_t i = 0; i < s->old.count; i++) {
+		struct sc_side_piece *piece = &s->old.items[i];
+
+		has_foreign |= piece->holder != s->holder;
+		if (lost_its_rows(&s->archive->epoch, piece))
+			piece->until = 0;
+	}
 	if (rc < 0 || !has_foreign)
 		return rc;
 	bytes = side_file_bytes(s->archive->log);
@@ -382,7 +396,8 @@ static int keep_others(struct sync *s, struct sc_err *err)
 	for (size_t i = 0; rc == 0 && i < s->old.count; i++) {
 		struct sc_side_piece piece = s->old.items[i];
 		const bool is_ours = piece.holder == s->holder;
-		const bool was_adopted = !is_ours && !sc_log_store(s->archive->log);
+		const bool was_adopted = needs_adopting(s, &piece) &&
+					 !sc_log_store(s->archive->log);
 
 		if (was_adopted || lists_file(s->now.items, own, piece.file))
 			continue;

@@ -418,3 +418,26 @@ leave_recovered() {
 	run -0 upload --scrub 0
 	equal "$output$(find A/t -path '*/refused/*')" ''
 }
+
+@test "a take-over keeps what is left of recovered messages while their rows are damaged" {
+	leave_recovered
+	sc-log backup t b/t
+	flip "$(segment b/t 4)"
+	flip "$(segment A/t 4)"
+	flip A/t/refused/* 5
+	run -65 sc-seal b/t --archive A --take-over --scrub 0
+	grep -q '"message":9' A/t/refused/*
+}
+
+@test "a take-over adopts recovered messages if it has other rows at their offsets" {
+	add 1 3
+	sc-log backup t b/t
+	set_aside 4 9
+	upload
+	recover t
+	upload
+	seq 21 30 | sc-log append -q b/t
+	sc-seal b/t --archive A --take-over --force
+	records 4 9 | cmp - b/t/refused.jsonl
+	restores 4 9
+}
