@@ -217,20 +217,6 @@ static int note_lost_end(struct sc_restore *r, struct sc_err *err)
 	return r->lost_rows ? lose_up_to(r, next - 1, err) : 0;
 }
 
-/* The journals of an interrupted restore are about to be deleted, and written again from the pieces. */
-static int verify_pieces(struct sc_restore *r, struct sc_err *err)
-{
-	const struct sc_archive_items *ships = &r->archive.ships;
-	const uint64_t first = r->top ? r->archive.items[r->top - 1].last + 1 : 1;
-	struct sc_hash chain;
-	int rc = 0;
-
-	for (size_t i = sc_archive_at(ships->items, ships->count, first);
-	     rc == 0 && i < ships->count; i++)
-		rc = sc_archive_blocks_chain(&r->archive, &ships->items[i], &chain, err);
-	return rc;
-}
-
 /* The end of the last segment is where the rest continues. */
 static int begin_build(struct sc_restore *r, struct sc_err *err)
 {
@@ -239,8 +225,8 @@ static int begin_build(struct sc_restore *r, struct sc_err *err)
 	struct sc_rebuilt rebuilt = { .segment = NULL };
 	int rc = find_top(r, err);
 
-	if (rc == 0 && r->report->resumed && !r->o->partial)
-		rc = verify_pieces(r, err);
+	if (rc == 0)
+		rc = sc_restore_release(r, sc_build_old_journals, err);
 	if (rc < 0 || !r->top)
 		return rc < 0 ? rc : sc_build_begin(r->build, NULL, err);
 	rc = sc_archive_segment_open(archive, &archive->items[r->top - 1], &segment, err);
@@ -470,6 +456,8 @@ static int run(struct sc_restore *r, struct sc_err *err)
 		rc = sc_archive_publish(archive, err);
 	if (rc == 0 && !r->stopped)
 		rc = sc_restore_segments(r, r->top ? MIN(left, r->top - 1) : 0, err);
+	if (rc == 0 && !r->stopped)
+		rc = sc_restore_release(r, sc_build_unused_segments, err);
 	if (rc < 0 && !r->o->copy)
 		rc = sc_archive_explain(archive, rc, err);
 	if (rc == SC_E_DATA && !r->o->partial)

@@ -49,5 +49,12 @@ int sc_restore_list(struct sc_restore *r, struct sc_err *err);
 /* restore_leftovers.c: names the rows of BACKED_UP that neither the restored log nor the archive has. */
 void sc_restore_warn_of_leftovers(const char *path, const struct sc_restore_report *report,
 				  const struct sc_restore_options *o, struct sc_offsets backed_up);
+/*
+ * Files of an earlier attempt, whose rows LIST adds, are about to be deleted. SC_E_DATA if the archive has
+ * no intact copy; a partial restore names those rows instead.
+ */
+int sc_restore_release(struct sc_restore *r,
+		       int (*list)(struct sc_build *b, struct sc_ranges *rows, struct sc_err *err),
+		       struct sc_err *err);
 
 #endif

@@ -1,4 +1,4 @@
-/* restore_leftovers.c: the rows that only a backup has, after a restore has preferred the archive. */
+/* restore_leftovers.c: the rows that the archive lacks, and that a backup or an interrupted restore has. */
 #include <inttypes.h>
 #include <sys/param.h>
 
@@ -31,6 +31,41 @@ static int remove_archived(struct sc_archive *archive, bool verify, struct sc_ra
 			rc = sc_ranges_remove(rows, at, item.last + 1, err);
 		at = item.last + 1;
 	}
+	return rc;
+}
+
+static int describe_last_copy(const struct sc_restore *r, struct sc_offsets rows,
+			      struct sc_err *err)
+{
+	sc_err_set(err, SC_E_DATA, r->o->partial ? "deleting rows from" : "cannot restore",
+		   "the archived copy of offsets %" PRIu64 " to %" PRIu64 " is damaged or missing, "
+		   "so only the unfinished restore has them",
+		   rows.first, rows.next - 1);
+	sc_log_err(r->archive.log, err);
+	sc_err_field_str(err, "file", r->archive.url);
+	sc_err_field_u64(err, "last_good", rows.first - 1);
+	sc_err_range(err, rows.first, rows.next - 1);
+	return SC_E_DATA;
+}
+
+int sc_restore_release(struct sc_restore *r,
+		       int (*list)(struct sc_build *b, struct sc_ranges *rows, struct sc_err *err),
+		       struct sc_err *err)
+{
+	struct sc_ranges rows = { .items = NULL };
+	struct sc_err warning;
+	int rc = r->report->resumed ? list(r->build, &rows, err) : 0;
+
+	sc_ranges_clip(&rows, r->archive.epoch.floor, UINT64_MAX);
+	if (rc == 0)
+		rc = remove_archived(&r->archive, true, &rows, err);
+	if (rc == 0 && rows.count && !r->o->partial)
+		rc = describe_last_copy(r, rows.items[0], err);
+	for (size_t i = 0; rc == 0 && r->archive.warn && i < rows.count; i++) {
+		describe_last_copy(r, rows.items[i], &warning);
+		r->archive.warn(&warning);
+	}
+	sc_ranges_done(&rows);
 	return rc;
 }
 

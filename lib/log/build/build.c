@@ -326,6 +326,19 @@ int sc_build_prepend(struct sc_build *b, const struct sc_segment_info *info, str
 	return 0;
 }
 
+int sc_build_unused_segments(struct sc_build *b, struct sc_ranges *rows, struct sc_err *err)
+{
+	struct sc_tier_names names = { .items = NULL };
+	int rc = sc_tier_list(&b->log, &names, err);
+
+	for (size_t i = 0; rc == 0 && i < names.count; i++)
+		rc = sc_ranges_add(rows, names.items[i].first, names.items[i].last + 1, err);
+	for (size_t i = 0; rc == 0 && i < b->kept.count; i++)
+		rc = sc_ranges_remove(rows, b->kept.items[i].first, b->kept.items[i].last + 1, err);
+	sc_tier_list_done(&names);
+	return rc;
+}
+
 /* Removes the segments that were fetched, perhaps by an interrupted build, and are not kept. */
 static int sweep_segments(struct sc_build *b, struct sc_err *err)
 {

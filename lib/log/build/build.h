@@ -37,6 +37,10 @@ void sc_build_like(struct sc_build *b, const char *model);
  * tell how to resume: an archive's "url", a "store", or a "command". 1: an interrupted build is resumed. */
 int sc_build_claim(struct sc_build *b, const char *key, const char *value, struct sc_err *err);
 
+/* These add the offsets of the journals that sc_build_begin deletes, and of the segments that sc_build_finish does. */
+int sc_build_old_journals(struct sc_build *b, struct sc_ranges *rows, struct sc_err *err);
+int sc_build_unused_segments(struct sc_build *b, struct sc_ranges *rows, struct sc_err *err);
+
 /* The journals continue the segment LAST, or, with NULL, begin with any anchor. */
 int sc_build_begin(struct sc_build *b, const struct sc_segment_info *last, struct sc_err *err);
 bool sc_build_follows(const struct sc_build *b, const struct sc_block *block);

@@ -48,6 +48,22 @@ static int apply_exts(struct sc_build *b, struct sc_span exts, struct sc_err *er
 	return rc;
 }
 
+int sc_build_old_journals(struct sc_build *b, struct sc_ranges *rows, struct sc_err *err)
+{
+	struct sc_names names = { NULL, 0 };
+	int rc = sc_journal_list(&b->log, &names, NULL, err);
+
+	for (size_t i = 0; rc == 0 && i < names.count; i++) {
+		struct sc_state end = { .next = names.items[i] };
+
+		rc = sc_walk_end(&b->log, names.items[i], UINT64_MAX, &end, NULL, err);
+		if (rc == 0 && end.next > names.items[i])
+			rc = sc_ranges_add(rows, names.items[i], end.next, err);
+	}
+	sc_journal_list_done(&names);
+	return rc;
+}
+
 /* Writing the journals of an interrupted build again is faster than verifying them. */
 int sc_build_begin_journals(struct sc_build *b, struct sc_span facts, struct sc_err *err)
 {
