@@ -484,6 +484,24 @@ static int sync_owned(struct sc_round *r, const struct sc_archive_options *optio
 	return sc_round_keep_first(r, rc, later, err, &now);
 }
 
+static void warn_of_unaccepted_loss(const struct sc_round *r)
+{
+	const struct sc_archive_options silent = { .step = NULL };
+	struct sc_err warning;
+
+	if (!r->o->store.warn ||
+	    sc_archive_report_losses(r->observed, false, &silent, &warning) == 0)
+		return;
+	sc_err_set(&warning, SC_E_PARTIAL, "cannot accept the loss of objects in",
+		   "another copy of the log owns it");
+	sc_err_on(&warning, "archive", r->view.url);
+	sc_err_next(&warning,
+		    "run sc-seal --accept-loss on the archive's owner, on %s, and then "
+		    "sc-seal --scrub 0 here; if the owner is gone, add --archive and --take-over",
+		    r->view.host);
+	r->o->store.warn(&warning);
+}
+
 static int sync_observed(struct sc_round *r, const struct sc_archive_options *options,
 			 struct sc_err *err)
 {
@@ -499,6 +517,8 @@ static int sync_observed(struct sc_round *r, const struct sc_archive_options *op
 	(void)sc_round_record_damage(r, archive);
 	if (rc == 0)
 		rc = sc_heal_settle_archive(r, archive, options, err);
+	if (rc == 0 && sc_round_accepts_loss(r))
+		warn_of_unaccepted_loss(r);
 	/* Routine runs leave a missing object to the owner. */
 	if (rc == 0 && r->o->scrub_ms == 0 && sc_archive_lacks_last_copy(archive))
 		sc_archive_report_losses(archive, false, options, &r->loss);

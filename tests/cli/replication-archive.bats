@@ -156,6 +156,8 @@ owner_is() { # NODE
 	done
 	rm archive/t/sealed/*11-*
 	seal b
+	run -0 seal b --accept-loss
+	[[ $output == *"--accept-loss on the archive's owner"*'--scrub 0 here'* ]]
 	seal a --accept-loss
 	run -2 sc-log check b/t
 	[[ $output == *"run sc-seal --scrub 0 on the archive's owner and then here"* ]]
