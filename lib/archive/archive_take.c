@@ -22,6 +22,7 @@
 
 #include "base/file.h"
 #include "archive/archive_internal.h"
+#include "archive/gate.h"
 #include "log/hole.h"
 
 #define TRIED "cannot take over"
@@ -135,6 +136,40 @@ static uint64_t lost_end(const struct sc_archive *archive, const struct sc_log_s
 	return MIN(end, MIN(archive->listed_next, log->next_offset));
 }
 
+/* The pieces from offset FROM on will be deleted, so the log must be able to read their rows. */
+static int release_pieces(struct sc_archive *archive, uint64_t from, struct sc_err *err)
+{
+	const struct sc_archive_items *ships = &archive->ships;
+
+	for (size_t i = sc_archive_at(ships->items, ships->count, from); i < ships->count; i++) {
+		const uint64_t last = ships->items[i].last;
+		const uint64_t first = sc_gate_read_log(archive->log,
+							MAX(from, ships->items[i].first), last + 1);
+
+		if (first > last)
+			continue;
+		sc_err_set(err, SC_E_DATA,
+			   archive->accepts_loss ? "deleting shipped rows of" : TRIED,
+			   "it cannot read all of offsets %llu to %llu, and a take-over "
+			   "deletes their archived copy",
+			   (unsigned long long)first, (unsigned long long)last);
+		sc_log_err(archive->log, err);
+		sc_err_cause(err, SC_CAUSE_DAMAGED);
+		sc_err_range(err, first, last);
+		if (!archive->accepts_loss) {
+			sc_err_next(
+				err,
+				"continue in a new directory with sc-log %s, or add --accept-loss",
+				sc_log_store(archive->log) ? "replicate" : "restore");
+			return SC_E_DATA;
+		}
+		if (archive->warn && err)
+			archive->warn(err);
+		sc_err_clear(err);
+	}
+	return 0;
+}
+
 /* From where on nothing counts of what the other one put there, or will have: behind what was
  * proved to be in the log, too. */
 static int find_fork(struct sc_archive *archive, uint64_t *ret_from, struct sc_err *err)
@@ -165,6 +200,7 @@ static int find_fork(struct sc_archive *archive, uint64_t *ret_from, struct sc_e
 		if (rc == SC_CHAIN_OTHER) {
 			*ret_from = sealed;
 			archive->disowned_next = ships->items[i].last + 1;
+			rc = release_pieces(archive, sealed, err);
 		}
 		return MIN(rc, 0);
 	}

@@ -268,8 +268,7 @@ struct sc_offsets sc_gate_first_spoiled(const struct sc_archive *archive,
 	return (struct sc_offsets){ 0, 0 };
 }
 
-/* The first offset from FROM on, up to END, whose row the log has and cannot read. */
-static uint64_t read_log(struct sc_log *log, uint64_t from, uint64_t end)
+uint64_t sc_gate_read_log(struct sc_log *log, uint64_t from, uint64_t end)
 {
 	struct sc_reader *reader = NULL;
 	struct sc_log_state state;
@@ -324,7 +323,7 @@ int sc_gate_verify_recovered(struct sc_log *log, struct sc_archive *archive, str
 							     rest.first, rest.next);
 
 		rc = archive ? verify_trimmed(archive, rows, err) : 1;
-		if (rc != 1 || read_log(log, rows.first, rows.next) < rows.next)
+		if (rc != 1 || sc_gate_read_log(log, rows.first, rows.next) < rows.next)
 			break;
 		rest.first = rows.next;
 	}
@@ -355,7 +354,7 @@ static int stop_at_intact(const struct sc_removal *r, struct sc_offsets rows, ui
 			continue;
 		if (rc < 0 && !sc_err_has_cause(err, SC_CAUSE_OFFLINE))
 			return rc;
-		if (read_log(r->log, from, until) < until) {
+		if (sc_gate_read_log(r->log, from, until) < until) {
 			*end = from;
 			break;
 		}
@@ -372,7 +371,7 @@ static int verify_kept(const struct sc_removal *r, uint64_t *ret_next, struct sc
 
 	do {
 		from = sc_ranges_reach(&damage.accepted, at);
-		at = read_log(r->log, from, r->next);
+		at = sc_gate_read_log(r->log, from, r->next);
 	} while (at < r->next && sc_damage_is_accepted(&damage, at, at + 1));
 	for (size_t i = 0; rc == 0 && i < damage.accepted.count; i++)
 		rc = stop_at_intact(r, damage.accepted.items[i], &at, err);
@@ -409,7 +408,7 @@ static int verify_remaining(const struct sc_removal *r, uint64_t *ret_next, stru
 		return verify_kept(r, ret_next, err);
 	if (r->copy != SC_COPY_STORE)
 		return verify_archived(r, ret_next, err);
-	*ret_next = read_log(r->log, r->first, r->next);
+	*ret_next = sc_gate_read_log(r->log, r->first, r->next);
 	return 0;
 }
 

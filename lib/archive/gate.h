@@ -82,6 +82,9 @@ int sc_gate_survey(struct sc_archive *archive, enum sc_copy copy, uint64_t from,
 struct sc_offsets sc_gate_first_spoiled(const struct sc_archive *archive, const struct sc_ranges *confirmed,
 					uint64_t from, uint64_t end);
 
+/* The first offset from FROM on, up to END, whose row the log has and cannot read. */
+uint64_t sc_gate_read_log(struct sc_log *log, uint64_t from, uint64_t end);
+
 struct sc_archive_items;
 /* PIECES are about to be deleted. Omits those that an interrupted merge has left, unless its result is intact. */
 int sc_gate_filter_pieces(struct sc_archive *archive, struct sc_archive_items *pieces, struct sc_err *err);

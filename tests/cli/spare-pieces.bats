@@ -146,3 +146,39 @@ interrupt_merge() {
 	sc-seal t --scrub 0
 	archive=B whole 12
 }
+
+# The unfinished restore new/t has the segment of rows 4 to 9, and a journal with row 10.
+interrupt_restore() {
+	echo 10 | sc-log append -q t
+	sc-seal t -A A --ship
+	flip "$(segment A/t 1)"
+	run -65 sc-log restore new/t -A A
+	flip "$(segment A/t 1)"
+}
+
+@test "a repeated restore keeps the rows that the archive has lost, and a partial one names them" {
+	interrupt_restore
+	rm A/t/journal/*
+	run -65 sc-log restore new/t -A A
+	grep -q '10,10' new/t/journal/*
+	flip "$(segment A/t 4)"
+	run -0 sc-log restore new/t -A A --partial
+	[[ $output == *'offsets 10 to 10'*'offsets 4 to 9'* ]]
+}
+
+@test "a take-over keeps the pieces of rows that are damaged in the new owner" {
+	sc-log backup t b/t
+	seq 10 12 | sc-log append -q t
+	sc-seal t -A A --ship
+	for row in 10 11 12; do echo "$row" | sc-log append -q b/t; done
+	journal=$(echo b/t/journal/*10.journal)
+	flip "$journal" "$(grep -abo '10,10' "$journal" | cut -d: -f1)"
+	run -65 sc-seal b/t -A A --take-over
+	has_rows A/t 12
+	[[ $output == *'offsets 10 to 12'*'sc-log restore'*--accept-loss* ]]
+	cp -a A B
+	sc-log restore new/t -A B
+	has_rows new/t 12
+	run -0 sc-seal b/t -A A --take-over --accept-loss
+	[[ $output == *'offsets 10 to 12'* ]]
+}
