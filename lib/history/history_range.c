@@ -80,8 +80,9 @@ int sc_history_range(struct sc_history *h, const struct sc_range *range, bool fo
 	if (!h->log)
 		return sc_archive_range(h->archive, range, ret_from, ret_end, err);
 	rc = sc_log_state(h->log, &state, err);
-	if (rc == 0)
-		rc = resolve_local(h, *range, follow, &from, &end, err);
+	if (rc < 0)
+		return rc;
+	rc = resolve_local(h, *range, follow, &from, &end, err);
 	if (rc < 0)
 		return rc;
 	if (h->url && range->from < state.first_offset &&
