@@ -297,6 +297,23 @@ static int find_recovered(void *arg, const struct sc_note *note, struct sc_err *
 	return 0;
 }
 
+/* Verifies the rows from AT to below END that are only in pieces. 1 if they are intact; 0. */
+static int verify_shipped(struct sc_archive *archive, uint64_t at, uint64_t end, struct sc_err *err)
+{
+	struct sc_archive_item item;
+	int rc = 1;
+
+	at = MAX(at, archive->epoch.floor);
+	while (rc == 1 && at < end && sc_archive_object_at(archive, at, &item)) {
+		if (item.piece && item.first < end)
+			rc = verify_piece(archive, item, err);
+		at = item.last + 1;
+	}
+	if (rc == 0 && sc_archive_has_item(&archive->damaged, &item))
+		sc_damage_hint(archive->log, SC_RETAIN_ARCHIVE, item.first, item.last + 1);
+	return rc;
+}
+
 /* 1 if those of ROWS that precede the log's first are intact in the archive, or have expired; 0. */
 static int verify_trimmed(struct sc_archive *archive, struct sc_offsets rows, struct sc_err *err)
 {
@@ -307,7 +324,9 @@ static int verify_trimmed(struct sc_archive *archive, struct sc_offsets rows, st
 	if (rows.first >= end)
 		return 1;
 	rc = sc_gate_verify(archive, SC_COPY_SPARE, rows.first, end, &next, err);
-	return rc < 0 ? rc : next >= end;
+	if (rc < 0)
+		return rc;
+	return next < end ? 0 : verify_shipped(archive, rows.first, end, err);
 }
 
 int sc_gate_verify_recovered(struct sc_log *log, struct sc_archive *archive, struct sc_err *err)

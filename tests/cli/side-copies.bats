@@ -441,3 +441,25 @@ leave_recovered() {
 	records 4 9 | cmp - b/t/refused.jsonl
 	restores 4 9
 }
+
+@test "recovered messages stay while their trimmed rows are only in a damaged piece" {
+	add 1 3
+	set_aside 4 9
+	upload
+	recover t
+	upload
+	tar cf left.tar A/t/refused* t/outages.state
+	upload --ship
+	echo 10 | sc-log append -q t
+	upload --ship
+	tar xf left.tar # as if both runs were killed after shipping
+	sc-log trim t --before 10
+	flip A/t/journal/*09.blocks -3
+	run upload --ship
+	records 4 9 | cmp - A/t/refused/*
+	[[ $output == *"copy the objects in"*A/t/refused/* ]]
+	run -2 sc-log check t
+	upload --accept-loss
+	add 11 12
+	equal "$(find A/t -path '*/refused/*')" ''
+}
