@@ -215,8 +215,12 @@ static bool is_row(struct sc_span text, const struct message *message, size_t ro
 	size_t len = (size_t)snprintf(start, sizeof(start), "{\"id\":%" PRIu64 ",\"pad\":\"",
 				      row_id(message, row));
 
-	return text.len == len + pad + 2 && sc_span_starts(text, sc_span(start, len)) &&
-	       sc_span_ends(text, SC_SPAN("\"}")) && strspn(text.data + len, "x") == pad;
+	if (text.len != len + pad + 2)
+		return false;
+	for (size_t i = 0; i < pad; i++)
+		if (text.data[len + i] != 'x')
+			return false;
+	return sc_span_starts(text, sc_span(start, len)) && sc_span_ends(text, SC_SPAN("\"}"));
 }
 
 /* ROW is ignored for an unmappable message. */
