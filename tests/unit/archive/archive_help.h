@@ -273,7 +273,7 @@ static inline struct sc_archive_state archive_now(void)
 
 	CHECK_OK(sc_archive_open(log_url, NULL, &archive, &err), &err);
 	sc_archive_state(archive, &state);
-	state.url = state.stream_id = NULL;
+	state.url = state.stream_id = state.host = NULL;
 	sc_archive_close(archive);
 	return state;
 }
