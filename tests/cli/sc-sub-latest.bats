@@ -250,5 +250,5 @@ greeting() { # FIRST END; because of sc_last, no silence ends the scan
 	same <(head -n "$boundary" all | by_key && tail -n +$((boundary + 1)) all) sub.out
 	peak=$(awk '/^VmHWM/ { print $2 }' "/proc/${sc_pids[sub]}/status")
 	echo "# peak memory: $peak KiB" >&3
-	ldd "$SC_BUILD/bin/sc-sub" | grep -q 'lib[at]san' || [[ $peak -lt 32768 ]]
+	is_sanitized || [[ $peak -lt 32768 ]]
 }

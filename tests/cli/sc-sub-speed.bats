@@ -120,8 +120,7 @@ outlasts_pause() { # MS
 	ready server sc-serve --listen "127.0.0.1:$server_port" t
 	wait_for lines sub.out 20000
 	same <(sc-log read t) sub.out
-	ldd "$SC_BUILD/bin/sc-sub" | grep -q 'lib[at]san' ||
-		[[ $(awk '/^VmHWM/ { print $2 }' "/proc/${sc_pids[sub]}/status") -lt 20000 ]]
+	is_sanitized || [[ $(awk '/^VmHWM/ { print $2 }' "/proc/${sc_pids[sub]}/status") -lt 20000 ]]
 }
 
 @test "another server's times are used, and rows without times are refused" {

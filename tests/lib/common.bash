@@ -316,3 +316,6 @@ append_whole() {
 	input=$(cat)
 	sc-log append "$@" <<<"$input"
 }
+
+# Whether the programs have a sanitizer, which uses memory of its own. ldd would miss a static runtime.
+is_sanitized() { grep -qa '__[at]san_init' "$SC_BUILD/bin/sc-log"; }
