@@ -86,6 +86,11 @@ size_t sc_edit_skip(const struct sc_edit *e, size_t at);
 size_t sc_edit_back(const struct sc_edit *e, size_t at);
 /* Whether the tokens FIRST to LAST are a whole item of a list, such as the one after SELECT. */
 bool sc_edit_is_item(const struct sc_edit *e, size_t first, size_t last);
+/* Whether the name is a whole key of ORDER BY or DISTINCT ON. */
+bool sc_edit_is_sort_key(const struct sc_edit *e, size_t at);
+/* Whether the name is a whole key of GROUP BY, also in parentheses or a set of keys. */
+bool sc_edit_is_group_key(const struct sc_edit *e, size_t at);
+bool sc_edit_is_lambda_parameter(const struct sc_edit *e, size_t at);
 /* The AND of the BETWEEN at AT, or 0 if a CASE in the lower bound may have another. */
 size_t sc_edit_find_and(const struct sc_edit *e, size_t at);
 /* The name of the table, view or macro in a CREATE or INSERT statement, or 0. */

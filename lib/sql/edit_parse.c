@@ -83,6 +83,41 @@ bool sc_edit_is_item(const struct sc_edit *e, size_t first, size_t last)
 	return e->tokens[first].parent == e->tokens[first].query && starts && ends;
 }
 
+bool sc_edit_is_sort_key(const struct sc_edit *e, size_t at)
+{
+	size_t first = at, last = at, open = e->tokens[at].parent;
+
+	if (open > 2 && sc_edit_is(e, open - 1, "ON") && sc_edit_is(e, open - 2, "DISTINCT"))
+		return sc_edit_is(e, at - 1, "( ,") && sc_edit_is(e, at + 1, ") ,");
+	while (sc_edit_is(e, first - 1, "(") && e->tokens[first - 1].pair == last + 1) {
+		first--;
+		last++;
+	}
+	return e->tokens[at].clause == SC_CLAUSE_ORDER && sc_edit_is_item(e, first, last);
+}
+
+bool sc_edit_is_group_key(const struct sc_edit *e, size_t at)
+{
+	for (size_t open = e->tokens[at].parent; open != e->tokens[at].query;
+	     open = e->tokens[open].parent)
+		if (!sc_edit_is(e, open - 1, "BY ROLLUP CUBE SETS ( ,"))
+			return false;
+	return e->tokens[at].clause == SC_CLAUSE_GROUP &&
+	       (sc_edit_is_item(e, at, at) ||
+		(sc_edit_is(e, at - 1, "( ,") && sc_edit_is(e, at + 1, ") ,")));
+}
+
+bool sc_edit_is_lambda_parameter(const struct sc_edit *e, size_t at)
+{
+	size_t first = at, open = e->tokens[at].parent;
+
+	while (sc_edit_is(e, first - 1, ",") && e->tokens[first - 2].text.kind == SC_SQL_NAME)
+		first -= 2;
+	return sc_edit_is(e, first - 1, "LAMBDA") || sc_edit_is(e, at + 1, "->") ||
+	       (open && first == open + 1 && !sc_edit_ends_operand(e, open - 1) &&
+		sc_edit_is(e, e->tokens[open].pair + 1, "->"));
+}
+
 size_t sc_edit_find_and(const struct sc_edit *e, size_t at)
 {
 	while (at < e->end && !sc_edit_is(e, at, "AND CASE"))

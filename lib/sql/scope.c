@@ -449,26 +449,13 @@ static bool is_in_aggregate(struct sc_edit *e, size_t at)
 	return false;
 }
 
-static bool is_sort_key(const struct sc_edit *e, size_t at)
-{
-	size_t first = at, last = at, open = e->tokens[at].parent;
-
-	if (open > 2 && sc_edit_is(e, open - 1, "ON") && sc_edit_is(e, open - 2, "DISTINCT"))
-		return sc_edit_is(e, at - 1, "( ,") && sc_edit_is(e, at + 1, ") ,");
-	while (sc_edit_is(e, first - 1, "(") && e->tokens[first - 1].pair == last + 1) {
-		first--;
-		last++;
-	}
-	return e->tokens[at].clause == SC_CLAUSE_ORDER && sc_edit_is_item(e, first, last);
-}
-
 static bool means_output(struct sc_edit *e, size_t at, const struct scope *scope, unsigned column)
 {
 	bool is_ungrouped_alias = scope->aliases & ~scope->grouped & column;
 
 	if (e->tokens[at].clause == SC_CLAUSE_HAVING)
 		return is_ungrouped_alias && !is_in_aggregate(e, at);
-	return scope->outputs & column && is_sort_key(e, at);
+	return scope->outputs & column && sc_edit_is_sort_key(e, at);
 }
 
 /* The columns of the nearest scope that has one of WANTED, or the table that qualifies AT. */
@@ -492,29 +479,6 @@ static unsigned find_columns(struct sc_edit *e, size_t at, const struct scope *s
 			within = e->tokens[within].query;
 	}
 	return 0;
-}
-
-/* Whether the name is a whole key of GROUP BY, also in parentheses or a set of keys. */
-static bool is_group_key(const struct sc_edit *e, size_t at)
-{
-	for (size_t open = e->tokens[at].parent; open != e->tokens[at].query;
-	     open = e->tokens[open].parent)
-		if (!sc_edit_is(e, open - 1, "BY ROLLUP CUBE SETS ( ,"))
-			return false;
-	return e->tokens[at].clause == SC_CLAUSE_GROUP &&
-	       (sc_edit_is_item(e, at, at) ||
-		(sc_edit_is(e, at - 1, "( ,") && sc_edit_is(e, at + 1, ") ,")));
-}
-
-static bool is_lambda_parameter(const struct sc_edit *e, size_t at)
-{
-	size_t first = at, open = e->tokens[at].parent;
-
-	while (sc_edit_is(e, first - 1, ",") && e->tokens[first - 2].text.kind == SC_SQL_NAME)
-		first -= 2;
-	return sc_edit_is(e, first - 1, "LAMBDA") || sc_edit_is(e, at + 1, "->") ||
-	       (open && first == open + 1 && !sc_edit_ends_operand(e, open - 1) &&
-		sc_edit_is(e, e->tokens[open].pair + 1, "->"));
 }
 
 static bool is_macro_parameter(const struct sc_edit *e, size_t at)
@@ -564,7 +528,7 @@ static void bind_name(struct binder *b, size_t at, const struct scope *scope)
 
 	if (which == SC_SHORT_COUNT || sc_edit_is(e, at + 1, "(") || is_macro_parameter(e, at))
 		return;
-	if (is_lambda_parameter(e, at)) {
+	if (sc_edit_is_lambda_parameter(e, at)) {
 		if (!(find_columns(e, at, scope, REAL(which)) & REAL(which)))
 			sc_edit_refuse(e, "a lambda's parameter cannot be sc_time or sc_offset",
 				       "give it another name");
@@ -578,7 +542,7 @@ static void bind_name(struct binder *b, size_t at, const struct scope *scope)
 		return;
 	if (!(columns & SOURCE(which)) && find_columns(e, at, scope, REAL(which)))
 		return;
-	if (is_group_key(e, at) && group_aliases(scope) & REAL(which))
+	if (sc_edit_is_group_key(e, at) && group_aliases(scope) & REAL(which))
 		return;
 	if (is_contested(e, at, scope)) {
 		if (prefers_alias(b, at)) {
