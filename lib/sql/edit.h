@@ -125,8 +125,8 @@ extern const struct sc_short_name {
 } sc_short_names[SC_SHORT_COUNT];
 /* The short name that the token is, or SC_SHORT_COUNT. */
 enum sc_short sc_short_at(const struct sc_edit *e, size_t at);
-/* Replaces the short name by its value. */
-void sc_short_expand(struct sc_edit *e, size_t at);
+/* Replaces the short name by its value. TABLE is 0, or the name of the table to take it from. */
+void sc_short_expand(struct sc_edit *e, size_t at, size_t table);
 /* Warns that the name at AT has become the column and not what the user has defined, or the reverse. */
 void sc_short_warn_contested(struct sc_edit *e, size_t at, bool is_alias);
 /* Makes it a column of the FROM item in the tokens FIRST to LAST, whose name is token ALIAS or 0. */

@@ -28,6 +28,7 @@ struct table {
 struct tables {
 	struct table *items;
 	size_t count, capacity;
+	unsigned matched; /* the columns that USING or NATURAL has merged */
 };
 
 struct scope {
@@ -296,6 +297,7 @@ static void bind_using(struct sc_edit *e, size_t open, struct tables *from, size
 	for (size_t at = open + 1; at < e->tokens[open].pair; at++) {
 		enum sc_short which = sc_short_at(e, at);
 
+		from->matched |= column_at(e, at);
 		if (which != SC_SHORT_COUNT &&
 		    !match_sides(e, from, left, right, which, ANY_SOURCE(which)) &&
 		    columns & ANY_SOURCE(which))
@@ -318,6 +320,8 @@ static void bind_natural(struct binder *b, struct tables *from, size_t left, siz
 				       sc_edit_format(b->e, "NATURAL JOIN may or may not match %s",
 						      sc_short_names[which].name),
 				       "list the columns with USING");
+		if (ours & ANY_SOURCE(which) && theirs & ANY_SOURCE(which))
+			from->matched |= COPIED(which);
 		match_sides(b->e, from, left, right, which, SOURCE(which));
 	}
 }
@@ -481,6 +485,41 @@ static unsigned find_columns(struct sc_edit *e, size_t at, const struct scope *s
 	return 0;
 }
 
+/*
+ * Beside a table that has copied the source column, a log still is the only one with the short name,
+ * but the source's name is ambiguous. Returns the name of that log, or 0 if AT needs no table.
+ */
+static size_t find_qualifier(const struct sc_edit *e, size_t at, const struct scope *scope)
+{
+	enum sc_short which = sc_short_at(e, at);
+
+	if (sc_edit_is(e, at - 1, "."))
+		return 0;
+	for (size_t within = at; scope; scope = scope->outer) {
+		const struct tables *from = &scope->from;
+		bool in_from = e->tokens[within].clause == SC_CLAUSE_FROM;
+		bool is_merged = from->matched & (REAL(which) | COPIED(which));
+		size_t logs = 0, copies = 0, name = 0;
+
+		for (size_t i = 0; i < from->count; i++) {
+			const struct table *t = &from->items[i];
+			bool is_visible = in_from ? t->last < at : !t->filters_only;
+
+			if (is_visible && t->columns & SOURCE(which)) {
+				logs++;
+				name = t->name;
+			} else if (is_visible && t->columns & COPIED(which)) {
+				copies++;
+			}
+		}
+		if (logs || copies)
+			return logs == 1 && copies && !is_merged ? name : 0;
+		if (from->count)
+			within = e->tokens[within].query;
+	}
+	return 0;
+}
+
 static bool is_macro_parameter(const struct sc_edit *e, size_t at)
 {
 	size_t macro = sc_edit_is(e, at - 1, ".") ? 0 : sc_edit_target(e);
@@ -555,7 +594,7 @@ static void bind_name(struct binder *b, size_t at, const struct scope *scope)
 	if (scope->wants_columns && sc_edit_is_item(e, at, at))
 		t->replacement = sc_short_names[which].source;
 	else
-		sc_short_expand(e, at);
+		sc_short_expand(e, at, find_qualifier(e, at, scope));
 }
 
 static void bind_expressions(struct binder *b, size_t first, size_t end, const struct scope *scope)
@@ -653,7 +692,7 @@ static size_t find_clause(const struct sc_edit *e, size_t at, size_t end, const 
 static void bind_set_order(struct binder *b, size_t first, size_t end, unsigned columns)
 {
 	struct table result = { .columns = columns };
-	struct scope scope = { .from = { &result, 1, 1 },
+	struct scope scope = { .from = { .items = &result, .count = 1 },
 			       .outputs = columns,
 			       .wants_columns = true };
 

@@ -24,8 +24,17 @@ enum sc_short sc_short_at(const struct sc_edit *e, size_t at)
 	return e->tokens[at].replacement ? SC_SHORT_COUNT : which;
 }
 
-/* DuckDB labels a column with the text of its expression. */
-static void restore_in_labels(struct sc_edit *e, size_t path, size_t at, enum sc_short which)
+static const char *table_name(struct sc_edit *e, size_t at)
+{
+	const struct sc_edit_token *t = &e->tokens[at];
+
+	if (t->replacement)
+		return t->replacement;
+	return sc_edit_format(e, "%.*s", (int)sc_edit_span(e, at, at).len, t->text.start);
+}
+
+/* DuckDB labels a column with the text of its expression. The tokens [PATH, END) qualify the name. */
+static void restore_in_labels(struct sc_edit *e, size_t path, size_t end, enum sc_short which)
 {
 	const struct sc_short_name *s = &sc_short_names[which];
 	const char *qualifier = "";
@@ -34,7 +43,7 @@ static void restore_in_labels(struct sc_edit *e, size_t path, size_t at, enum sc
 		sc_edit_label(e, s->name, s->source);
 		return;
 	}
-	for (; path < at; path += 2)
+	for (; path < end; path += 2)
 		qualifier = sc_edit_format(e, "%s%.*s.", qualifier,
 					   (int)e->tokens[path].text.inner.len,
 					   e->tokens[path].text.inner.data);
@@ -42,7 +51,7 @@ static void restore_in_labels(struct sc_edit *e, size_t path, size_t at, enum sc
 		      sc_edit_format(e, TO_TIME "%s%s)", qualifier, s->source));
 }
 
-void sc_short_expand(struct sc_edit *e, size_t at)
+void sc_short_expand(struct sc_edit *e, size_t at, size_t table)
 {
 	struct sc_edit_token *t = &e->tokens[at];
 	enum sc_short which = sc_short_at(e, at);
@@ -54,8 +63,12 @@ void sc_short_expand(struct sc_edit *e, size_t at)
 		t->replacement = SC_COLUMNS_TIME ")";
 		t->time_path = path;
 	}
+	if (table)
+		t->replacement = sc_edit_format(e, "%s.%s", table_name(e, table), t->replacement);
 	if (t->clause == SC_CLAUSE_SELECT && sc_edit_is_item(e, path, at))
 		t->suffix = sc_edit_format(e, " AS %s", sc_short_names[which].name);
+	else if (t->in_result && table)
+		restore_in_labels(e, table, table + 1, which);
 	else if (t->in_result)
 		restore_in_labels(e, path, at, which);
 }
@@ -88,11 +101,8 @@ void sc_short_add_column(struct sc_edit *e, enum sc_short which, size_t first, s
 		which == SC_SHORT_TIME ? TO_TIME SC_COLUMNS_TIME ")" : SC_COLUMNS_OFFSET,
 		sc_short_names[which].name, start->prefix ? start->prefix : "");
 	sc_db_putf(&suffix, "%s) ", end->suffix ? end->suffix : "");
-	if (alias && e->tokens[alias].replacement)
-		sc_db_putf(&suffix, "%s", e->tokens[alias].replacement);
-	else if (alias)
-		sc_db_putf(&suffix, "%.*s", (int)sc_edit_span(e, alias, alias).len,
-			   e->tokens[alias].text.start);
+	if (alias)
+		sc_db_putf(&suffix, "%s", table_name(e, alias));
 	end->suffix = sc_edit_keep(e, &suffix);
 }
 

@@ -431,3 +431,21 @@ END
 		e AS (SELECT epoch(sc_time) AS sc_time FROM log WHERE sc_time > 1000000002) SELECT count(*) n FROM a, e'
 	[[ $output == '{"n":3}' && $stderr == *'means your alias'* ]]
 }
+
+@test "a short name means the log's column beside a subquery that has selected its source" {
+	local copy='(SELECT litelink_offset, streamcast_ts FROM log WHERE t = 2) c'
+
+	answers b <<END
+SELECT sc_offset, epoch(sc_time) FROM log, $copy WHERE sc_time > '2001-09-09 01:46:42+00' => [4,1000000003]
+SELECT t AS sc_offset FROM $copy, log AS "a log" WHERE sc_offset = 4 => [3]
+SELECT T.t FROM log T JOIN $copy ON sc_offset > c.litelink_offset => [3]
+SELECT max((SELECT sc_offset)), max(z.n) FROM log, $copy, LATERAL (SELECT sc_offset * 2 AS n) z => [4,8]
+SELECT count(*) FROM $copy JOIN range(3) r ON sc_offset = r.range, log => [3]
+SELECT sc_offset FROM (FROM log WHERE t = 1) a FULL JOIN $copy USING (litelink_offset) ORDER BY 1 => [1] [2]
+SELECT sc_offset FROM (FROM log WHERE t = 1) a FULL JOIN $copy USING (sc_offset) ORDER BY 1 => [1] [2]
+SELECT sc_offset FROM (FROM log WHERE t = 1) a NATURAL FULL JOIN $copy ORDER BY 1 => [1] [2]
+END
+	run -0 sc-sql b "SELECT sc_offset, epoch_ms(sc_time) FROM log, $copy WHERE t = 1"
+	[[ $output == '{"sc_offset":1,"epoch_ms(log.sc_time)":1000000001000}' ]]
+	refused Ambiguous b "SELECT sc_offset FROM log, log other, $copy"
+}
