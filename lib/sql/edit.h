@@ -91,6 +91,8 @@ bool sc_edit_is_sort_key(const struct sc_edit *e, size_t at);
 /* Whether the name is a whole key of GROUP BY, also in parentheses or a set of keys. */
 bool sc_edit_is_group_key(const struct sc_edit *e, size_t at);
 bool sc_edit_is_lambda_parameter(const struct sc_edit *e, size_t at);
+/* Whether the token, which follows an item of FROM, is its alias. */
+bool sc_edit_is_table_alias(const struct sc_edit *e, size_t at);
 /* The AND of the BETWEEN at AT, or 0 if a CASE in the lower bound may have another. */
 size_t sc_edit_find_and(const struct sc_edit *e, size_t at);
 /* The name of the table, view or macro in a CREATE or INSERT statement, or 0. */

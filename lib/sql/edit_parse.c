@@ -118,6 +118,14 @@ bool sc_edit_is_lambda_parameter(const struct sc_edit *e, size_t at)
 		sc_edit_is(e, e->tokens[open].pair + 1, "->"));
 }
 
+bool sc_edit_is_table_alias(const struct sc_edit *e, size_t at)
+{
+	return e->tokens[at].text.kind == SC_SQL_NAME && !e->tokens[at].opens_clause &&
+	       !sc_edit_is(e, at,
+			   "JOIN INNER LEFT RIGHT FULL CROSS NATURAL POSITIONAL ASOF SEMI ANTI ON "
+			   "USING TABLESAMPLE PIVOT UNPIVOT SET AT WITH");
+}
+
 size_t sc_edit_find_and(const struct sc_edit *e, size_t at)
 {
 	while (at < e->end && !sc_edit_is(e, at, "AND CASE"))

@@ -54,7 +54,9 @@ struct binder {
 	enum preference preference;
 	size_t contested; /* a name that became the column, although the user has defined it too */
 	size_t aliased;   /* the last such name that `preference` left to the user's definition */
-	bool spreads; /* it did so in several queries, and some may have been valid without it */
+	bool doubtful;    /* it did so in several queries, or for a column of several tables */
+	bool can_qualify; /* some name has an owner, as in has_rival_sources */
+	bool qualifies;   /* this attempt puts the owner before such a name */
 };
 
 static unsigned bind_query(struct binder *b, size_t first, size_t end, const struct scope *outer);
@@ -196,14 +198,6 @@ static unsigned not_renamed(const struct sc_edit *e, unsigned columns, size_t na
 	return renames_all(e, names, query) ? 0 : columns;
 }
 
-static bool is_alias(const struct sc_edit *e, size_t at)
-{
-	return e->tokens[at].text.kind == SC_SQL_NAME && !e->tokens[at].opens_clause &&
-	       !sc_edit_is(e, at,
-			   "JOIN INNER LEFT RIGHT FULL CROSS NATURAL POSITIONAL ASOF SEMI ANTI ON "
-			   "USING TABLESAMPLE PIVOT UNPIVOT SET AT WITH");
-}
-
 static void read_from(struct binder *b, size_t first, size_t end, struct scope *scope);
 
 /* Adds the FROM item at AT to the scope. Returns the token after it. */
@@ -236,7 +230,7 @@ static size_t read_table(struct binder *b, size_t at, struct scope *scope)
 							    hidden_columns(e, table.name));
 	}
 	end += sc_edit_is(e, end, "AS");
-	if (is_alias(e, end))
+	if (sc_edit_is_table_alias(e, end))
 		alias = end++;
 	if (alias && sc_edit_is(e, end, "(")) {
 		table.columns = read_column_list(e, end) |
@@ -486,23 +480,25 @@ static unsigned find_columns(struct sc_edit *e, size_t at, const struct scope *s
 }
 
 /*
- * Beside a table that has copied the source column, a log still is the only one with the short name,
- * but the source's name is ambiguous. Returns the name of that log, or 0 if AT needs no table.
+ * Whether several tables have the source of the short name at AT. If all but one have only copied it,
+ * the name belongs to that one, and *RET_OWNER becomes its name. Otherwise it becomes 0.
  */
-static size_t find_qualifier(const struct sc_edit *e, size_t at, const struct scope *scope)
+static bool has_rival_sources(const struct sc_edit *e, size_t at, const struct scope *scope,
+			      size_t *ret_owner)
 {
 	enum sc_short which = sc_short_at(e, at);
+	size_t logs = 0, copies = 0, name = 0;
 
+	*ret_owner = 0;
 	if (sc_edit_is(e, at - 1, "."))
-		return 0;
-	for (size_t within = at; scope; scope = scope->outer) {
-		const struct tables *from = &scope->from;
+		return false;
+	for (size_t within = at; scope && !logs && !copies; scope = scope->outer) {
 		bool in_from = e->tokens[within].clause == SC_CLAUSE_FROM;
-		bool is_merged = from->matched & (REAL(which) | COPIED(which));
-		size_t logs = 0, copies = 0, name = 0;
 
-		for (size_t i = 0; i < from->count; i++) {
-			const struct table *t = &from->items[i];
+		if (scope->from.matched & (REAL(which) | COPIED(which)))
+			return false;
+		for (size_t i = 0; i < scope->from.count; i++) {
+			const struct table *t = &scope->from.items[i];
 			bool is_visible = in_from ? t->last < at : !t->filters_only;
 
 			if (is_visible && t->columns & SOURCE(which)) {
@@ -512,12 +508,12 @@ static size_t find_qualifier(const struct sc_edit *e, size_t at, const struct sc
 				copies++;
 			}
 		}
-		if (logs || copies)
-			return logs == 1 && copies && !is_merged ? name : 0;
-		if (from->count)
+		if (scope->from.count)
 			within = e->tokens[within].query;
 	}
-	return 0;
+	if (logs == 1 && copies)
+		*ret_owner = name;
+	return logs + copies > 1;
 }
 
 static bool is_macro_parameter(const struct sc_edit *e, size_t at)
@@ -564,6 +560,8 @@ static void bind_name(struct binder *b, size_t at, const struct scope *scope)
 	enum sc_short which = sc_short_at(e, at);
 	struct sc_edit_token *t = &e->tokens[at];
 	unsigned columns;
+	bool has_rivals;
+	size_t owner;
 
 	if (which == SC_SHORT_COUNT || sc_edit_is(e, at + 1, "(") || is_macro_parameter(e, at))
 		return;
@@ -583,9 +581,12 @@ static void bind_name(struct binder *b, size_t at, const struct scope *scope)
 		return;
 	if (sc_edit_is_group_key(e, at) && group_aliases(scope) & REAL(which))
 		return;
+	has_rivals = has_rival_sources(e, at, scope, &owner);
+	b->can_qualify |= owner != 0;
 	if (is_contested(e, at, scope)) {
 		if (prefers_alias(b, at)) {
-			b->spreads |= b->aliased && e->tokens[b->aliased].query != t->query;
+			b->doubtful |= has_rivals;
+			b->doubtful |= b->aliased && e->tokens[b->aliased].query != t->query;
 			b->aliased = at;
 			return;
 		}
@@ -594,7 +595,7 @@ static void bind_name(struct binder *b, size_t at, const struct scope *scope)
 	if (scope->wants_columns && sc_edit_is_item(e, at, at))
 		t->replacement = sc_short_names[which].source;
 	else
-		sc_short_expand(e, at, find_qualifier(e, at, scope));
+		sc_short_expand(e, at, b->qualifies ? owner : 0);
 }
 
 static void bind_expressions(struct binder *b, size_t first, size_t end, const struct scope *scope)
@@ -734,11 +735,12 @@ static unsigned bind_statement(struct binder *b)
 {
 	struct sc_edit *e = b->e;
 
-	for (b->preference = ALIAS_AS_USUAL; b->preference <= ALIAS_IN_ALL_CLAUSES;
-	     b->preference++) {
+	b->preference = ALIAS_AS_USUAL;
+	while (b->preference <= ALIAS_IN_ALL_CLAUSES) {
 		struct sc_edit_token *saved = sc_edit_save(e);
 		unsigned columns = bind_query(b, e->first, e->end, NULL);
-		bool has_one_meaning = b->preference == ALIAS_AS_USUAL && !b->contested;
+		bool has_one_meaning = b->preference == ALIAS_AS_USUAL && !b->contested &&
+				       !b->can_qualify;
 
 		if (has_one_meaning || sc_edit_binds(e)) {
 			free(saved);
@@ -746,7 +748,11 @@ static unsigned bind_statement(struct binder *b)
 		}
 		sc_edit_restore(e, saved);
 		b->contested = b->aliased = 0;
-		b->spreads = false;
+		b->doubtful = false;
+		/* Owners come second, since DuckDB may see fewer tables than we have counted. */
+		b->qualifies = b->can_qualify && !b->qualifies;
+		if (!b->qualifies)
+			b->preference++;
 	}
 	b->preference = ALIAS_AS_USUAL;
 	return bind_query(b, e->first, e->end, NULL);
@@ -771,7 +777,7 @@ void sc_edit_short_names(struct sc_edit *e)
 		columns = bind_statement(&b);
 	if (b.contested && e->rc == 0)
 		sc_short_warn_contested(e, b.contested, false);
-	if (b.spreads && e->rc == 0)
+	if (b.doubtful && e->rc == 0)
 		sc_short_warn_contested(e, b.aliased, true);
 	if (created) {
 		e->tokens[created].created_columns = columns;

@@ -115,6 +115,7 @@ void sc_short_add_column(struct sc_edit *e, enum sc_short which, size_t first, s
 static bool expose_filter(struct sc_edit *e, size_t at)
 {
 	size_t path = e->tokens[at].time_path, left = path - 1, right = at + 1;
+	const char *value = e->tokens[at].replacement;
 	bool begins = sc_edit_is(e, left, "WHERE ON AND OR NOT (");
 	bool ends = right == e->end || e->tokens[right].opens_clause ||
 		    sc_edit_is(e, right, ") AND OR");
@@ -131,7 +132,8 @@ static bool expose_filter(struct sc_edit *e, size_t at)
 	else
 		return false;
 	e->tokens[path].prefix = NULL;
-	e->tokens[at].replacement = SC_COLUMNS_TIME;
+	e->tokens[at].replacement = sc_edit_format(e, "%.*s", (int)(strlen(value) - strlen(")")),
+						   value);
 	return true;
 }
 

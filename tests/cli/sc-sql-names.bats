@@ -441,6 +441,9 @@ SELECT t AS sc_offset FROM $copy, log AS "a log" WHERE sc_offset = 4 => [3]
 SELECT T.t FROM log T JOIN $copy ON sc_offset > c.litelink_offset => [3]
 SELECT max((SELECT sc_offset)), max(z.n) FROM log, $copy, LATERAL (SELECT sc_offset * 2 AS n) z => [4,8]
 SELECT count(*) FROM $copy JOIN range(3) r ON sc_offset = r.range, log => [3]
+SELECT count(*) FROM log, $copy JOIN range(3) r ON sc_offset = r.range => [3]
+SELECT t AS sc_offset FROM (log CROSS JOIN $copy) j WHERE sc_offset = 4 => [3]
+SELECT r.range FROM $copy SEMI JOIN log ON t = 3 JOIN range(5) r ON sc_offset = r.range => [2]
 SELECT sc_offset FROM (FROM log WHERE t = 1) a FULL JOIN $copy USING (litelink_offset) ORDER BY 1 => [1] [2]
 SELECT sc_offset FROM (FROM log WHERE t = 1) a FULL JOIN $copy USING (sc_offset) ORDER BY 1 => [1] [2]
 SELECT sc_offset FROM (FROM log WHERE t = 1) a NATURAL FULL JOIN $copy ORDER BY 1 => [1] [2]
@@ -448,4 +451,15 @@ END
 	run -0 sc-sql b "SELECT sc_offset, epoch_ms(sc_time) FROM log, $copy WHERE t = 1"
 	[[ $output == '{"sc_offset":1,"epoch_ms(log.sc_time)":1000000001000}' ]]
 	refused Ambiguous b "SELECT sc_offset FROM log, log other, $copy"
+	run -0 sc-sql b "EXPLAIN (FORMAT JSON) SELECT t FROM log, $copy WHERE sc_time > '2001-09-09 01:46:42+00'"
+	[[ $output == *'streamcast_ts > 1000000002000000'* ]]
+}
+
+@test "an alias that replaces an ambiguous column gets a warning" {
+	local from
+
+	for from in 'log a, (SELECT * EXCLUDE (t) FROM log WHERE t = 1)' '(FROM log), (SELECT litelink_offset FROM log WHERE t = 1)'; do
+		run -0 --separate-stderr sc-sql b "SELECT t AS sc_offset FROM $from WHERE sc_offset = 3"
+		[[ $output == '{"sc_offset":3}' && $stderr == *'means your alias'* ]]
+	done
 }
