@@ -137,7 +137,9 @@ class Served(Stream):
 
     def subscribe(self, rows: int, *options: str) -> Any:
         got = self.b.fan(self.port, self.path, "--msgs", str(rows), "--idle", "20", *self.fan_options, *options)
-        if got["end"] != "msgs" or "error" in got or got.get("pub_status"):
+        # With --pub, fanbench has two reasons to stop at the last row, and reports the one that it notices first.
+        received_all = got["end"] == "msgs" or (got["end"] == "published" and got["published"] == rows)
+        if not received_all or "error" in got or got.get("pub_status"):
             sys.exit(f"bench: a subscriber did not receive {rows} rows: {got}")
         return got
 
