@@ -324,7 +324,7 @@ def latency_once(b, side, seconds=4.0):
         log = b.path("lat")
         shutil.rmtree(log, ignore_errors=True)
         subprocess.run([b.prog("sc-log"), "-q", "create", log], check=True)
-        feeder = b.spawn(["sh", "-c", "{ %s; } | '%s' append --quiet '%s'" % (lines, b.prog("sc-log"), log)])
+        feeder = b.spawn(["sh", "-c", "{ %s; } | '%s' append --quiet --bare '%s'" % (lines, b.prog("sc-log"), log)])
         server, port = b.serve(log)
         started += [feeder, server]
         path, more = "/lat", ["--greeting"]
@@ -374,7 +374,7 @@ def memory_once(b, stalled):
     if os.path.exists(go):
         os.unlink(go)
     feeder = b.spawn(["sh", "-c", "while [ ! -e '%s' ]; do sleep 0.02; done; exec '%s' --secs 5 --rate 20000 --format pair "
-                      "--size 100 2>/dev/null | '%s' append --quiet '%s'" % (go, b.tool("pubbench"), b.prog("sc-log"), log)])
+                      "--size 100 2>/dev/null | '%s' append --quiet --bare '%s'" % (go, b.tool("pubbench"), b.prog("sc-log"), log)])
     server, port = b.serve("--max-clients", "0", log)
     b.fan(port, "/mem", "--conns", "1000", "--secs", "4", "--ready-file", go, "--greeting",
           *(["--stall", str(stalled)] if stalled else []))
