@@ -227,6 +227,23 @@ static void divide(struct sc_sql_region *region, size_t count)
 	}
 }
 
+/*
+ * Replaces the file after BEFORE with groups of its pieces. A large file has hundreds of pieces,
+ * and a plan with a placeholder for each would take many seconds.
+ */
+static bool split_file(struct sc_sql_view *view, struct sc_sql_region *before,
+		       struct sc_sql_region **ret_last)
+{
+	size_t count = 0;
+
+	if (!sc_sql_region_split(view, before, ret_last))
+		return false;
+	for (const struct sc_sql_region *r = before; r != *ret_last; r = r->next)
+		count++;
+	divide(before->next, count);
+	return true;
+}
+
 /* Also drops the regions of files that have been downloaded. */
 static void reset_groups(struct sc_sql_view *view)
 {
@@ -281,7 +298,7 @@ static bool mark_needed(struct sc_sql_view *view, const char *plan)
 		if (divides)
 			divide(r, size);
 		else if (missing <= SPLIT_FILES_MAX && missing < count &&
-			 sc_sql_region_split(view, before, &r))
+			 split_file(view, before, &r))
 			continue;
 		for (r->needed = !divides; --size && r->next; r->needed = !divides)
 			r = r->next;

@@ -115,6 +115,8 @@ where() { fetches "$1" "FROM log WHERE $2 ORDER BY 1"; }
 		where 0 "$query"
 		[[ $(awk '{ down += $4 } END { print down }' s3.log) -lt $((total / 2)) ]]
 	done
+	where 0 'n = 0 OR n = 100000 OR n = 199999' # in different groups of the file's pieces
+	where 0 'n = 200000 OR n = 399999'
 	fetches 1 'SELECT count(x) FROM log WHERE n > 300000'
 }
 
