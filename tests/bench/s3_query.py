@@ -1,4 +1,4 @@
-"""The share of a table in S3 that sc-sql downloads for one minute of it (rows of bench.py)."""
+"""What sc-sql downloads and computes for one minute of a table in S3 (rows of bench.py)."""
 
 import json
 import os
@@ -12,7 +12,7 @@ from pathlib import Path
 from typing import Any
 
 from pipeline import FIRST_US, SCHEMA
-from tables import AGGREGATE, STEP_US, Report, live_files, trades
+from tables import AGGREGATE, STEP_US, Report, live_files, measure, trades
 
 MOCK = Path(__file__).parent.parent / "interop/s3mock.py"
 MINUTE_US = 60_000_000
@@ -80,19 +80,23 @@ def bench_s3_query(b: Any, record: Report) -> None:
     # The worst case is a minute in two files.
     offsets = [rows * n // POSITIONS + rows // 7 for n in range(POSITIONS)] + [int(Path(files[0]).name.split("-")[1]) - 300]
     costs: dict[str, list[int]] = {}
+    cpu_ms: dict[str, float] = {}
     for offset in offsets:
         for form, arguments in minute_queries(b, log, offset).items():
             (root / "s3.log").write_text("")
             shutil.rmtree(root / "cache", ignore_errors=True)
             sql = [b.prog("sc-sql"), "--cache-dir", root / "cache"]
-            got = json.loads(subprocess.check_output([*sql, "s3://bucket/trades", *arguments], env=env))
-            local = json.loads(subprocess.check_output([*sql, log, *arguments], env=env))
-            if not 0 < got["count_star()"] == local["count_star()"]:
-                sys.exit(f"bench: the archive returned {got}, and the log {local}")
+            got = measure(*sql, "s3://bucket/trades", *arguments, env=env)
+            local = measure(*sql, log, *arguments, env=env)
+            if not 0 < got.row[0] == local.row[0]:
+                sys.exit(f"bench: the archive returned {got.row}, and the log {local.row}")
+            cpu_ms[form] = max(cpu_ms.get(form, 0), 1000 * got.cpu)
             costs.setdefault(form, []).append(sum(int(line.split()[3]) for line in (root / "s3.log").read_text().splitlines()))
     size = sum(Path(file).stat().st_size for file in files)
     for form, downloads in costs.items():
-        what = f"sc-sql, a minute of {rows / 1e6:g} M in S3 by {form}, KiB"
-        record(what, "KiB", [max(downloads) / 1024], [size / 1024], "the table's Parquet files", 0.02, "less")
+        what = f"sc-sql, a minute of {rows / 1e6:g} M in S3 by {form}"
+        record(f"{what}, KiB", "KiB", [max(downloads) / 1024], [size / 1024], "the table's Parquet files", 0.02, "less")
+        if form != "--since":
+            record(f"{what}, CPU ms", "ms", [cpu_ms[form]], [cpu_ms["--since"]], "by --since", None, "less")
     b.stop(mock)
     shutil.rmtree(root)
