@@ -164,6 +164,7 @@ def damage_file(world: World, log: Log, root: str, kind: str, path: str) -> None
     if not files.read(path)[1] or world.full_disks or kind == "record" and world.away:
         return
     done, earlier_logs = damage.inflict(world, path), list(world.logs.values())
+    without_outages = [other for other in earlier_logs if not has_outages(other)]
     is_gone = done.how == "missing" and path == f"{log.path}/log.json"
     stops_readers = not world.repairs or is_gone or kind == "record" or kind == "index" and done.how != "missing"
     world.incident = Incident(kind, done, stops_readers, stops_readers or kind == "table")
@@ -186,8 +187,22 @@ def damage_file(world: World, log: Log, root: str, kind: str, path: str) -> None
     if path.endswith("/outages.jsonl") and done.how != "missing":  # a restore keeps a damaged line, which may hide a gap
         for restored in [other for other in world.logs.values() if other not in earlier_logs]:
             cure(world, restored)
+        if root != log.path:
+            cure_inherited_outages(world, without_outages, done)
     damage.forget(done)
     world.incident = None
+
+
+def has_outages(log: Log) -> bool:
+    return bool(files.read(f"{log.path}/outages.jsonl")[0])
+
+
+def cure_inherited_outages(world: World, logs: list[Log], done: Damage) -> None:
+    """LOGS had no record of outages. One that has fetched the archive's keeps the damaged line, until it gets an intact copy."""
+    for log in logs:
+        if world.logs.get(log.path) is log and has_outages(log) and damage.is_writable(world, done.path):
+            damage.put_back(world, done.path, done.saved)
+            cure(world, log)
 
 
 def has_trace_of_table(world: World, log: Log) -> bool:

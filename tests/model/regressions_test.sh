@@ -3,5 +3,5 @@
 # run: limit 1800
 run=$(dirname "$0")/run
 "$run" 417 --without pages,aside || exit
-"$run" 50012,50168,50181 || exit
+"$run" 50012,50168,50181,875888606 || exit
 exec "$run" 112,212,407,411,417,430,1014 --without aside
