@@ -333,6 +333,8 @@ class Seal(Deleting, commands=("sc-seal",)):
         if local.skipped_to > self.local.skipped_to:
             if self.has_unused_restore() and not moved and not world.incident:
                 self.fault("jumped", f"skipped to offset {local.skipped_to}, although the restored log has archived nothing")
+            if self.command.has("--take-over"):
+                log.displaced_by = None  # its offsets are no longer far below those of that restore
             # --accept-loss skips only the log's own lost rows, so an older copy still reuses the offsets after them.
             still_reuses = bool(log.may_reuse and log.tip and local.skipped_to <= log.tip.offset + 1)
             world.skipped(log, self.local, self.archive)

@@ -1,7 +1,7 @@
 #!/bin/sh
-# Seeds of the operator model that have found faults: about half a minute of CPU.
+# Seeds of the operator model that have found faults: about a minute of CPU.
 # run: limit 1800
 run=$(dirname "$0")/run
 "$run" 417 --without pages,aside || exit
-"$run" 50012,50168,50181,875888606 || exit
+"$run" 50012,50168,50181,875888606,1471877925,1471877976 || exit
 exec "$run" 112,212,407,411,417,430,1014 --without aside
