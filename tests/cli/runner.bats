@@ -88,3 +88,12 @@ runner() { env -i PATH="${PATH//"$BATS_LIBEXEC:"/}" SC_PREVIOUS=v1 tests/run.sh 
 	[[ ${output##*== failed} == *'third (in the background): status 1'* ]]
 	run -0 bash -euc 'source "$0"; step only true' "$SC_TESTS/lib/steps.bash"
 }
+
+@test "steps that fail at the same time each keep their list of tests" {
+	run -1 bash -euc 'source "$0"
+		for n in {1..60}; do step "step$n" sh -c "echo cli/$n >>\$SC_FAILED_LIST; exit 3" & done
+		wait' "$SC_TESTS/lib/steps.bash"
+	for n in {1..60}; do
+		[[ ${output##*== failed}$'\n' == *"step$n: status 3"$'\n'"cli/$n"$'\n'* ]]
+	done
+}

@@ -27,6 +27,11 @@ trap steps_finish EXIT
 trap 'exit 130' INT
 trap 'exit 143' TERM
 
+# steps_record_failure LINE [FILE]. The lock keeps LINE and FILE together when a step in the background fails at the same time.
+steps_record_failure() {
+	echo "$1" | flock "$steps_work" cat - "${@:2}" >>"$steps_work/failures"
+}
+
 # step LABEL COMMAND...
 step() {
 	local label=$1 status=0 TIMEFORMAT='%0R %0U %0S' times=$steps_work/times.$BASHPID wall user system
@@ -37,7 +42,7 @@ step() {
 	{ time "${@:2}" 2>&3 3>&- || status=$?; } 3>&2 2>"$times"
 	read -r wall user system < <(tail -n 1 "$times")
 	if [[ $status -ne 0 ]]; then
-		echo "$label: status $status" | cat - "$SC_FAILED_LIST" >>"$steps_work/failures"
+		steps_record_failure "$label: status $status" "$SC_FAILED_LIST"
 		label+=': FAILED'
 	fi
 	echo "== $label: $wall s, $((user + system)) s of CPU"
@@ -61,7 +66,7 @@ start() {
 }
 
 collect() {
-	wait "${steps_background[$1]}" || echo "$1: interrupted" >>"$steps_work/failures"
+	wait "${steps_background[$1]}" || steps_record_failure "$1: interrupted"
 	unset "steps_background[$1]"
 	cat "$steps_work/$1.log"
 }
