@@ -471,15 +471,15 @@ int sc_history_begin(struct sc_history *h, uint64_t from, uint64_t end, struct s
 	return rc < 0 ? rc : resume(h, err);
 }
 
-/* The archive was read to its end: no row is between the last one and where it says that it
- * ends. */
+/*
+ * The archive was read to its end, though a filter may have skipped its last rows. Whether the log had
+ * rows at the offsets that it skips after those is for the counts to decide.
+ */
 static void pass_end(struct sc_history *h)
 {
-	struct sc_archive_state kept;
+	const uint64_t end = MIN(sc_survey_rows_end(archive_state(h)), h->seam);
 
-	sc_archive_state(h->archive, &kept);
-	if (h->next < kept.next_offset && h->next < h->seam)
-		h->next = kept.next_offset < h->seam ? kept.next_offset : h->seam;
+	h->next = MAX(h->next, end);
 }
 
 int sc_history_next(struct sc_history *h, size_t max_bytes, struct sc_run *ret_run,

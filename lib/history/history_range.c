@@ -4,6 +4,7 @@
 #include <sys/param.h>
 
 #include "log/seal/damage.h"
+#include "history/survey.h"
 
 /*
  * The first offset appended at or after WHEN, when that may lie below the log's first row: of the
@@ -15,6 +16,7 @@ static int archived_at(struct sc_history *h, int64_t when_us, bool start, uint64
 {
 	struct sc_archive_state kept;
 	struct sc_log_state state;
+	uint64_t end;
 	int rc = sc_history_look(h, &kept, err);
 
 	if (rc == 0)
@@ -22,7 +24,11 @@ static int archived_at(struct sc_history *h, int64_t when_us, bool start, uint64
 			   : sc_archive_offset_at(h->archive, when_us, ret_offset, err);
 	if (rc == 0)
 		rc = sc_log_state(h->log, &state, err);
-	if (rc == 0 && *ret_offset == kept.next_offset && kept.next_offset >= state.first_offset)
+	if (rc < 0)
+		return rc;
+	end = start ? sc_survey_rows_end(kept) : kept.next_offset;
+	*ret_offset = MIN(*ret_offset, end);
+	if (*ret_offset == end && end >= state.first_offset)
 		rc = sc_log_offset_at(h->log, when_us, ret_offset, err);
 	return rc;
 }
@@ -112,7 +118,11 @@ static int archived_row(struct sc_history *h, uint64_t n, uint64_t *ret_offset, 
 	struct sc_archive_state kept;
 	int rc = sc_history_look(h, &kept, err);
 
-	return rc < 0 ? rc : sc_archive_row_offset(h->archive, n, ret_offset, err);
+	if (rc == 0)
+		rc = sc_archive_row_offset(h->archive, n, ret_offset, err);
+	if (rc == 0 && h->log)
+		*ret_offset = MIN(*ret_offset, sc_survey_rows_end(kept));
+	return rc;
 }
 
 /* The count is in the last segment. If that is lost, reading it reports the missing offsets. */

@@ -275,6 +275,44 @@ readers_agree() {
 	readers_agree
 }
 
+# displace: a restore elsewhere takes the archive over, and skips the offsets of the log's unarchived rows.
+displace() { sc-log restore -q other/t --archive archive >/dev/null 2>&1; }
+
+@test "a trim of unarchived rows at offsets that a restore elsewhere skips" {
+	local archived_us selection
+
+	archived=2
+	build none
+	displace
+	trim 10 --drop-unarchived
+	history_lost=(7 9)
+	readers_agree
+	archived_us=$(sc-catchup archive/t --times --last 1 | cut -d, -f2)
+	for selection in --last=6 --since=@$((archived_us + 1)); do
+		run -79 sc-catchup t "$selection"
+		run -79 sc-sub "$plain/t" "$selection" --until-end --catch-up
+		run -79 sc-sub "$replaying/t" "$selection" --until-end --retry 0
+	done
+}
+
+@test "a local segment deleted at offsets that a restore elsewhere skips" {
+	archived=2
+	build none
+	displace
+	rm t/sealed/*-*0[369].*
+	log_lost=(1 9) history_lost=(7 9)
+	readers_agree
+}
+
+@test "a replay ends if the log has no row after a restore's gap, and was trimmed into it" {
+	batch 1
+	rm -r t
+	sc-log restore -q t --archive archive >/dev/null 2>&1
+	trim 50
+	serve server t --replay-archive
+	timeout 60 sc-sub "$url/t" --from 1 --until-end | cmp - all
+}
+
 @test "rows that have expired from the archive" {
 	build none
 	expire 2
