@@ -21,8 +21,8 @@ SHIPPED = re.compile(r"shipped rows \d+ to (\d+) to the archive")
 GONE = re.compile(r"its directory no longer exists|cannot open log [^:]*: No such file|is not finished|replaced by another log|no such log|"
                   r"there is no log\.json")
 TORN = re.compile(r"is missing|damaged or missing|journal': No such file|it has no journal|the journals end at")
-# Once rm has removed the index, a reader rebuilds it, and a file that it has just listed can be the next to go.
-VANISHED = re.compile(r"cannot open (journal|segment) '[^']*': No such file")
+# Once rm has removed the index, a reader rebuilds it, and a file or directory that it has just listed can be the next to go.
+VANISHED = re.compile(r"cannot open [a-z ]+ '[^']*': No such file")
 
 
 def told_well(loss, status, words):
