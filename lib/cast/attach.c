@@ -187,7 +187,7 @@ static uint64_t last_row(const struct sc_log_state *state, const struct sc_feed_
 	uint64_t last = state->last_offset;
 
 	if (!last)
-		last = archive->next_offset < state->floor ? state->floor - 1
+		last = archive->extent.next < state->floor ? state->floor - 1
 							   : archive->last_offset;
 	return last >= start ? last : 0;
 }

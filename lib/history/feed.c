@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/clock.h"
 #include "base/file.h"
@@ -118,7 +119,10 @@ bool sc_feed_seek_result(const struct sc_feed_info *info, uint64_t *start)
 {
 	if (info->extent.first >= info->extent.next)
 		return false;
-	if (info->start < *start)
+	/* An archive that skips the log's first row has another copy's skip, which may hide rows. */
+	if (info->start > *start)
+		*start = MIN(*start, info->last_offset + 1);
+	else
 		*start = info->start;
 	return info->extent.first == 1 || info->start > info->extent.first;
 }

@@ -71,7 +71,6 @@ struct sc_feed_info {
 	char stream_id[40];
 	struct sc_extent extent;  /* surveyed for FROM, unless there is a log, a seek or an age */
 	uint64_t last_offset;     /* of the last row held; 0 when none is */
-	uint64_t next_offset;     /* extent.next, or the end of the offsets that a restore skips there */
 	uint64_t start;           /* FROM; for 0, the earliest */
 	bool failed;              /* there is no row to start with: sc_feed_next has the error */
 	uint64_t rows_to_damage;  /* after SC_E_DATA, if surveyed: the rows before that point, or SC_UNCOUNTED */

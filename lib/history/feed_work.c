@@ -9,13 +9,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/param.h>
 #include <time.h>
 
 #include "base/clock.h"
 #include "base/file.h"
 #include "history/feed_internal.h"
-#include "history/survey.h"
 
 #define TRIED "cannot read an archive"
 #define STRAY_US 200000 /* so long a feed waits for the thread that has its reader, which is busy */
@@ -299,11 +297,8 @@ static int describe(struct sc_feed *feed, struct sc_feed_info *info, struct sc_e
 		rc = sc_history_survey(archive, feed->at, &info->extent, err);
 	sc_archive_state(archive, &state);
 	info->extent.first = state.first_offset;
-	info->extent.next = sc_survey_rows_end(state);
-	if (seek->by)
-		feed->at = MIN(feed->at, info->extent.next);
+	info->extent.next = state.next_offset;
 	info->last_offset = state.last_offset;
-	info->next_offset = state.next_offset;
 	snprintf(info->stream_id, sizeof(info->stream_id), "%s", state.stream_id);
 	return rc;
 }

@@ -304,13 +304,46 @@ displace() { sc-log restore -q other/t --archive archive >/dev/null 2>&1; }
 	readers_agree
 }
 
+@test "--catch-up leaves an archive where it continues with the rows of a restore elsewhere" {
+	archived=2
+	build none
+	displace
+	echo 0 | sc-log append -q other/t
+	sc-seal -q other/t --archive archive --ship
+	trim 7 --drop-unarchived
+	serve server t
+	sc-sub "$url/t" --from 1 --until-end --catch-up >got
+	cmp got all
+	trim 10 --drop-unarchived
+	run -79 --separate-stderr sc-sub "$url/t" --from 1 --until-end --catch-up
+	[[ $output == "$(between 1 7)" && $stderr == *'offset 7 to 9'*'--from 10'* ]]
+	sc-sub "$url/t" --from 10 --until-end --catch-up >got
+	same got <(between 10 13)
+}
+
+@test "a restored log that was trimmed into its gap is read with --max-replay, and from a time in the gap" {
+	local since
+
+	archived=2
+	build restore
+	trim "${firsts[2]}"
+	since=@$(($(sc-catchup archive/t --times --last 1 | cut -d, -f2) + 1))
+	serve server t --max-replay 6
+	sc-sub "$url/t" --from 1 --until-end --catch-up >got
+	cmp got all
+	serve replaying t --replay-archive --max-replay 6
+	sc-sub "$url/t" --since "$since" --until-end --contiguous >got
+	same got <(between 7 1e18)
+}
+
 @test "a replay ends if the log has no row after a restore's gap, and was trimmed into it" {
 	batch 1
 	rm -r t
 	sc-log restore -q t --archive archive >/dev/null 2>&1
 	trim 50
 	serve server t --replay-archive
-	timeout 60 sc-sub "$url/t" --from 1 --until-end | cmp - all
+	timeout 60 sc-sub "$url/t" --from 1 --until-end >got
+	cmp got all
 }
 
 @test "rows that have expired from the archive" {

@@ -27,6 +27,7 @@ struct sc_catchup {
 	int64_t rest_us;                 /* their append time */
 	const struct sc_feed_seek *seek; /* NULL in a round that reads rows */
 	uint64_t rows, next;             /* how many were given on; where the archive ends */
+	uint64_t server_first;           /* see sc_session_server_first */
 };
 
 static void on_wake(void *arg);
@@ -255,6 +256,7 @@ static int check_open(struct sc_catchup *c)
 				  "it as a copy, because --archive specifies it");
 	c->open = true;
 	c->next = kept.extent.next;
+	c->server_first = sc_session_server_first(c->session, info.stream_id);
 	sc_events_catch_up(c->events, c->shown.data, sc_session_resume(c->session),
 			   kept.extent.next);
 	return 1;
@@ -315,6 +317,22 @@ static bool pass_damage(struct sc_catchup *c, const struct sc_err *damage)
 	return true;
 }
 
+/*
+ * Whether the archive has a gap up to NEXT, where the server may have rows. A restore on another host
+ * skips the offsets of the rows that this server's log had not archived.
+ */
+static bool skips_server_rows(const struct sc_catchup *c, uint64_t next)
+{
+	return c->server_first && next > c->server_first && next > sc_session_resume(c->session);
+}
+
+/* Ends the round at a hole: the server may have those rows, unless it has just refused them. */
+static int end_at_hole(struct sc_catchup *c, uint64_t first, uint64_t next, struct sc_err *err)
+{
+	c->next = first;
+	return c->rows ? 0 : refuse_hole(c, first, next, err);
+}
+
 static void read_on(struct sc_catchup *c)
 {
 	struct sc_run run;
@@ -326,7 +344,10 @@ static void read_on(struct sc_catchup *c)
 		if (!give(c))
 			break;
 		rc = sc_feed_next(c->feed, &run, &err);
-		if (rc == SC_FEED_RUN) {
+		if (rc == SC_FEED_RUN && skips_server_rows(c, run.first)) {
+			c->next = run.first;
+			rc = SC_FEED_END;
+		} else if (rc == SC_FEED_RUN) {
 			c->rest = run.lines;
 			c->rest_us = run.appended_us;
 		}
@@ -336,13 +357,12 @@ static void read_on(struct sc_catchup *c)
 	c->o.batch(c->o.arg);
 	if (!c->feed || rc == SC_FEED_RUN || rc == SC_FEED_NONE)
 		return;
-	if (rc == SC_E_DATA && pass_damage(c, &err))
+	if (rc == SC_FEED_END && skips_server_rows(c, c->next))
+		rc = end_at_hole(c, sc_session_resume(c->session), c->server_first, &err);
+	else if (rc == SC_E_DATA && pass_damage(c, &err))
 		rc = 0;
-	if (rc < 0 && sc_archive_hole_of(&err, &hole_first, &hole_next)) {
-		/* The round ends at the hole: the server may have those rows, unless it just refused them. */
-		c->next = hole_first;
-		rc = c->rows ? 0 : refuse_hole(c, hole_first, hole_next, &err);
-	}
+	else if (rc < 0 && sc_archive_hole_of(&err, &hole_first, &hole_next))
+		rc = end_at_hole(c, hole_first, hole_next, &err);
 	if (rc < 0 || sc_session_archive_end(c->session, c->next, &err) < 0) {
 		finish(c, &err);
 	} else {

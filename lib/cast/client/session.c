@@ -695,6 +695,13 @@ uint64_t sc_session_server_start(const struct sc_session *s, const char *stream_
 	return b.place == SC_BOUNDARY_GAP ? b.next : 0;
 }
 
+uint64_t sc_session_server_first(const struct sc_session *s, const char *stream_id)
+{
+	const uint64_t first = s->round ? s->refusal.earliest : s->rewound_from;
+
+	return first > s->next && sc_span_is(sc_bytes_span(&s->stream_id), stream_id) ? first : 0;
+}
+
 int sc_session_archive_end(struct sc_session *s, uint64_t next, struct sc_err *err)
 {
 	int rc = 0;

@@ -143,6 +143,8 @@ int sc_session_archived(struct sc_session *session, struct sc_span line, int64_t
  * server for all later rows, or 0 if its refusal gives no reason to.
  */
 uint64_t sc_session_server_start(const struct sc_session *session, const char *stream_id, uint64_t rows);
+/* The later offset at which the server's rows begin, if its log is STREAM_ID; otherwise, or if unknown, 0. */
+uint64_t sc_session_server_first(const struct sc_session *session, const char *stream_id);
 /* It was read to its end, NEXT: no row is between the last one and that. */
 int sc_session_archive_end(struct sc_session *session, uint64_t next, struct sc_err *err);
 
