@@ -92,6 +92,8 @@ def of_archive(world: World, log: Log, archive: ArchiveFiles) -> Causes:
     causes.add("archive_older", (lacking & log.archiving.confirmed) - log.archiving.accepted - archive.broken)
     # A replica may not have heard yet that another one has started a new archive, without these rows.
     causes.add("archive_older", log.store and archive.owner != local.owner and gone & log.archiving.accepted)
+    # Nor does it know of rows that another one has given up since its own last sc-seal.
+    causes.add("archive_older", log.store and (gone & log.archiving.confirmed & log.archiving.accepted) - log.known_accepted)
     return causes
 
 
