@@ -120,10 +120,11 @@ bool sc_feed_seek_result(const struct sc_feed_info *info, uint64_t *start)
 	if (info->extent.first >= info->extent.next)
 		return false;
 	/* An archive that skips the log's first row has another copy's skip, which may hide rows. */
-	if (info->start > *start)
+	if (info->start > *start) {
 		*start = MIN(*start, info->last_offset + 1);
-	else
-		*start = info->start;
+		return info->last_offset < info->start; /* else its last row is that copy's too */
+	}
+	*start = info->start;
 	return info->extent.first == 1 || info->start > info->extent.first;
 }
 

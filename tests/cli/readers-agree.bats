@@ -315,10 +315,12 @@ displace() { sc-log restore -q other/t --archive archive >/dev/null 2>&1; }
 	sc-sub "$url/t" --from 1 --until-end --catch-up >got
 	cmp got all
 	trim 10 --drop-unarchived
-	run -79 --separate-stderr sc-sub "$url/t" --from 1 --until-end --catch-up
+	run -79 --separate-stderr sc-sub "$url/t" --from 1 --until-end --catch-up --catch-up-rounds 1
 	[[ $output == "$(between 1 7)" && $stderr == *'offset 7 to 9'*'--from 10'* ]]
 	sc-sub "$url/t" --from 10 --until-end --catch-up >got
 	same got <(between 10 13)
+	run -0 --separate-stderr sc-sub "$url/t" --last 6 --until-end --catch-up
+	[[ $stderr == *'rows before offset 10 were removed and may match'* ]]
 }
 
 @test "a restored log that was trimmed into its gap is read with --max-replay, and from a time in the gap" {

@@ -333,6 +333,13 @@ static int end_at_hole(struct sc_catchup *c, uint64_t first, uint64_t next, stru
 	return c->rows ? 0 : refuse_hole(c, first, next, err);
 }
 
+/* The archive has more, so this round does not show that it lags, and does not count. */
+static int end_at_skip(struct sc_catchup *c, struct sc_err *err)
+{
+	sc_session_cancel_round(c->session);
+	return end_at_hole(c, sc_session_resume(c->session), c->server_first, err);
+}
+
 static void read_on(struct sc_catchup *c)
 {
 	struct sc_run run;
@@ -358,7 +365,7 @@ static void read_on(struct sc_catchup *c)
 	if (!c->feed || rc == SC_FEED_RUN || rc == SC_FEED_NONE)
 		return;
 	if (rc == SC_FEED_END && skips_server_rows(c, c->next))
-		rc = end_at_hole(c, sc_session_resume(c->session), c->server_first, &err);
+		rc = end_at_skip(c, &err);
 	else if (rc == SC_E_DATA && pass_damage(c, &err))
 		rc = 0;
 	else if (rc < 0 && sc_archive_hole_of(&err, &hole_first, &hole_next))

@@ -107,7 +107,7 @@ enum sc_session_verdict sc_session_closed(struct sc_session *session, int code, 
 int sc_session_peek_target(struct sc_session *session, struct sc_bytes *out, struct sc_err *err);
 int sc_session_peeked(struct sc_session *session, struct sc_span message, bool binary,
 		      struct sc_err *err);
-/* The refusal that began this round came from a server with another stream. */
+/* This round does not count, for example because its refusal came from a server with another stream. */
 void sc_session_cancel_round(struct sc_session *session);
 /* That refusal counts the server's removed rows, which helps only if its stream id is known. */
 bool sc_session_needs_id(const struct sc_session *session);
