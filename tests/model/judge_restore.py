@@ -171,6 +171,8 @@ class Restore(Judge, commands=("sc-log restore",)):
             hole = self.archive.unreadable - set(timeline(local.tip))
             log.archiving.drop(hole, destroyed=True)
             log.archiving.accepted |= hole
+            # The backup may have owed rows that were never damaged in this archive, which records them as given up.
+            log.owed -= {row for row in log.owed - local.rows if not self.archive.covers(row) and self.archive.has_accepted(row)}
 
     def inherit(self, log: Log, backup: Log, result: Result) -> None:
         owed = backup.owed & set(log.history)
