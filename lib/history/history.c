@@ -472,14 +472,16 @@ int sc_history_begin(struct sc_history *h, uint64_t from, uint64_t end, struct s
 }
 
 /*
- * The archive was read to its end, though a filter may have skipped its last rows. Whether the log had
- * rows at the offsets that it skips after those is for the counts to decide.
+ * The archive was read to its end, though a filter may have skipped its last rows. If another copy has
+ * skipped the offsets after those, the log may have had rows there, and the counts decide.
  */
 static void pass_end(struct sc_history *h)
 {
-	const uint64_t end = MIN(sc_survey_rows_end(archive_state(h)), h->seam);
+	const struct sc_archive_state kept = archive_state(h);
+	const bool is_own_skip = kept.next_offset == sc_settings_of(h->log)->next;
+	const uint64_t end = is_own_skip ? kept.next_offset : sc_survey_rows_end(kept);
 
-	h->next = MAX(h->next, end);
+	h->next = MAX(h->next, MIN(end, h->seam));
 }
 
 int sc_history_next(struct sc_history *h, size_t max_bytes, struct sc_run *ret_run,
