@@ -24,16 +24,12 @@ static void read_state(const struct sc_log *log, const struct sc_archive_record 
 	sc_stored_read_numbers(log, STATE_FILE, record->owner, ret_numbers, NUMBERS);
 }
 
-/* Only a restore makes a backup skip offsets. */
-static bool is_restored_backup(const struct sc_archive_record *record, const struct sc_log *log)
-{
-	return record->backup_next && !record->epoch &&
-	       sc_settings_of(log)->next > record->backup_next;
-}
-
 bool sc_archive_awaits_takeover(const struct sc_archive *archive)
 {
-	return is_restored_backup(&archive->record, archive->log);
+	const struct sc_archive_record *record = &archive->record;
+
+	return record->backup_next && !record->epoch &&
+	       sc_settings_of(archive->log)->next > record->backup_next;
 }
 
 void sc_archive_status_save(const struct sc_archive *archive)
@@ -179,8 +175,7 @@ static int fill_status(struct sc_log *log, struct sc_archive_record *record, uin
 		status->problem = saved[PROBLEM] = 0; /* sc-log migrate has confirmed some since */
 	if (!status->problem && (saved[PROBLEM] || record->lost.count))
 		status->problem = SC_CAUSE_LOST;
-	if (!status->problem &&
-	    (is_restored_backup(record, log) || sc_archive_record_is_misused(record, log)))
+	if (!status->problem && sc_archive_record_is_misused(record, log))
 		status->problem = SC_CAUSE_TAKEN_OVER;
 	if (record->epoch && strcmp(sc_archive_record_name(record), sc_log_name(log)) != 0)
 		status->problem = SC_CAUSE_RENAMED;

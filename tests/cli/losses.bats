@@ -244,24 +244,6 @@ lose_middle() {
 	has_rows new/t 3
 }
 
-@test "a backup that was restored without its archive fails the check until it has one" {
-	add 1 3
-	sc-log backup t bk/t
-	add 4 6
-	sc-log restore new/t --backup bk/t --archive none
-	run -2 sc-log check new/t
-	[[ $output == *'see the errors of sc-seal'* ]]
-	run -77 --separate-stderr sc-seal new/t -A A --json
-	follow 'sc-log restore' 's/;.*//'
-	has_rows new/t 6
-	sc-log check new/t
-
-	sc-log restore other/t --backup bk/t --archive none
-	mkdir B
-	sc-seal other/t -A B --new-archive --force
-	sc-log check other/t
-}
-
 @test "the trim of a backup does not advise archiving" {
 	add 1 3
 	seq 4 6 | sc-log append -q t

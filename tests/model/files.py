@@ -187,6 +187,7 @@ class LogFiles(Files):
         self.owner, self.epoch = record.get("owner"), record.get("epoch", 0)
         end = max([self.reached, *(row.offset + 1 for row in self.rows)])
         self.is_backup = 0 < end <= record.get("backup_next", 0)  # from sc-log backup, and neither restored nor appended to
+        self.is_trial = not self.epoch and max((row.offset for row in self.rows), default=0) < record.get("backup_next", 0)
         self.has_inherited_limit = 0 < end <= settings.get("backup_next", 0)  # the same, with or without an archive
         shared = load(f"{path}/archive-shared.json")
         self.shared_archive = directory(shared["archive"]) if shared else None
