@@ -164,3 +164,9 @@ service() { env URL="$url" SC_CAPTURE_OPTIONS="$1" "$SC_ROOT/examples/systemd/ca
 	SC_LOG_OPTIONS="--store file://$PWD/store" service '-n 1' replica
 	prints <(echo '[1,{"n":1}]') sc-log read data/replica
 }
+
+@test "timeout ends a check that waits for a writer's lock" {
+	sc-log create locked
+	run -124 flock locked timeout 0.2 sc-log check locked
+	sc-log check locked
+}

@@ -160,7 +160,7 @@ def suspend_services(host):
     if not host.units:
         kinds |= {"sealer": "maintenance", "consumer": "consumer"}
     for name, kind in kinds.items():
-        host.running[name].signal(signal.SIGSTOP)
+        host.suspend(name)
         expect_broken(host, kind, f"a suspended {name}")
         host.running[name].signal(signal.SIGCONT)
         expect_repaired(host, f"a suspended {name}")

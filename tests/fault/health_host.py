@@ -7,6 +7,7 @@ import fcntl
 import json
 import mmap
 import os
+import signal
 import socket
 import struct
 import subprocess
@@ -150,6 +151,15 @@ class Host:
         self.running.pop(name).kill()
         if name == "sealer":  # a server's child outlives it for a moment
             until(lambda: not self.has_sealer(), "sc-seal exits")
+
+    def suspend(self, name):
+        """Stops it between two commits. Within one it would keep the log's lock, and the check would wait for that."""
+        program = self.running[name]
+        directory = os.open("data/t", os.O_RDONLY)
+        fcntl.flock(directory, fcntl.LOCK_SH)
+        program.signal(signal.SIGSTOP)
+        os.waitid(os.P_PID, program.pid, os.WSTOPPED | os.WEXITED | os.WNOWAIT)
+        os.close(directory)
 
     def has_sealer(self):
         with open("data/t/watch.lock", "ab") as file:
