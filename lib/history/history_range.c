@@ -24,7 +24,7 @@ static int archived_at(struct sc_history *h, int64_t when_us, bool start, uint64
 			   : sc_archive_offset_at(h->archive, when_us, ret_offset, err);
 	if (rc == 0)
 		rc = sc_log_state(h->log, &state, err);
-	if (rc < 0)
+	if (rc != 0)
 		return rc;
 	end = start ? sc_survey_rows_end(kept) : kept.next_offset;
 	*ret_offset = MIN(*ret_offset, end);
