@@ -138,7 +138,7 @@ class Worker:
     def __init__(self, soak, name, stream):
         self.soak, self.name, self.stream = soak, name, stream
         self.process, self.out, self.killed, self.polite, self.lives, self.paused = None, None, False, False, 0, 0.0
-        self.begun = 0
+        self.begun = self.begun_archive = 0
 
     def launch(self, *argv, stdin=None, pass_fds=(), **kw):
         self.lives += 1
@@ -152,6 +152,11 @@ class Worker:
         os.close(write)
         self.out = (self.output or Output)(self.name, self.stream, read, **kw)
         self.begun = self.stream.truth.last if self.stream else 0
+        self.begun_archive = self.stream.archived if self.stream else 0
+
+    def found_no_archive(self, status):
+        """The first upload may come between the program's exit and reap(), so the state at its start decides."""
+        return status == 66 and not self.begun_archive
 
     def err(self):
         with open(self.err_path, "rb") as f:
@@ -330,12 +335,8 @@ class Reader(Worker):
 class ArchiveReader(Reader):
     """Ends where the archive does."""
 
-    def start(self):
-        self.begun_archive = self.stream.archived
-        super().start()
-
     def good_end(self, status, words):
-        return super().good_end(status, words) or (status == 66 and not self.stream.archived)
+        return super().good_end(status, words) or self.found_no_archive(status)
 
     def reaches_end(self):
         check((self.out.next or 1) > self.begun_archive, self.name, "ended before", self.out.next, "where the archive had",
@@ -412,7 +413,7 @@ class Prover(Worker):
         self.launch(*self.argv)
 
     def good_end(self, status, words):
-        good = status == 0 or (status == 66 and not self.stream.archived) or (
+        good = status == 0 or self.found_no_archive(status) or (
             status == 79 and self.stream.retains and EVICTED.search(words) is not None)
         if status == 0:
             proof = json.loads(self.out.text)
