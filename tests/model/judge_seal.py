@@ -309,15 +309,12 @@ class Seal(Deleting, commands=("sc-seal",)):
             log.found_in_log -= self.damaged  # the file is given up as a whole, even if the archive has some of its rows
         if moved:
             self.leave_dropped_rows(result)
-            archiving.confirmed = set()
             if log.store:
-                log.store.archived.pop(self.path, None)
+                log.store.archived_before_move |= archiving.confirmed
+            archiving.confirmed = set()
         rejects_archive = not log.store and result.error.get("why") in FOREIGN  # even if it need not have
         if ours and log.archive == self.path and not result.killed and not rejects_archive:
-            seen = set(filter(archive.covers, log.history)) | archive.rows
-            archiving.confirmed |= seen
-            if log.store:
-                log.store.archived.setdefault(self.path, set()).update(seen)
+            archiving.confirmed |= set(filter(archive.covers, log.history)) | archive.rows
             log.verified = frozenset().union(*filter(set(log.history).issuperset, archive.segments.values()))
         if result.status == 0 and not world.full:
             log.clock.read = world.shell.true_time

@@ -106,8 +106,9 @@ def allow_pruning(world: World, leader: Log) -> None:
         first = min((row.offset for row in archiving.confirmed), default=float("inf"))
         deleted = {row for row in deleted if row.offset < first}
     # If an outdated replica starts a new archive, the store may still record the one that the others use.
-    in_recorded_archive = store.archived.get(files.store_archive(store.path), set())
-    store.kept -= archiving.confirmed | in_recorded_archive | archiving.accepted | deleted
+    recorded = world.archive(files.store_archive(store.path))
+    still_archived = set(filter(recorded.covers, store.archived_before_move))
+    store.kept -= archiving.confirmed | still_archived | archiving.accepted | deleted
 
 
 class Update(Judge, commands=("sc-log replicate", "sc-log migrate")):

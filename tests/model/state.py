@@ -92,7 +92,7 @@ class Store:
     tip: Row | None = None
     kept: set[Row] = field(default_factory=set)  # rows that no leader was entitled to delete from it
     archive: str | None = None  # what a leader had recorded
-    archived: dict[str, set[Row]] = field(default_factory=dict)  # the rows that a replica has seen in each archive
+    archived_before_move: frozenset[Row] = frozenset()  # rows that were confirmed when a replica changed its archive
     limits: Limits | None = None  # the latest that were recorded through it
     written: int = 0  # the highest clock of any leader
     leader: "Log | None" = None  # while one is running
