@@ -75,8 +75,8 @@ void sc_archive_status_save(const struct sc_archive *archive);
  * pass. 0: it is no directory, this user may not read it, or the log has every row and
  * the directory above the archive is absent, as in a container that does not mount it.
  *
- * A replica's records may describe an archive that another replica has since replaced. If it does not
- * own the one that was examined, this sets *RET_NEXT to that archive's end. RET_NEXT may be NULL.
+ * The log's records may describe more than the archive has now: it may be an older copy, or another
+ * replica's new one. So this sets *RET_NEXT to the end of the archive, if it was examined. RET_NEXT may be NULL.
  */
 int sc_holdings_audit(struct sc_log *log, uint64_t *ret_next, struct sc_err *err);
 

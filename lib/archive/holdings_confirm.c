@@ -733,7 +733,7 @@ int sc_holdings_audit(struct sc_log *log, uint64_t *ret_next, struct sc_err *err
 	}
 	if (archive)
 		rc = sc_archive_audit(archive, &options, err);
-	if (archive && ret_next && sc_log_store(log) && sc_archive_observes(archive)) {
+	if (archive && ret_next) {
 		struct sc_archive_state seen;
 
 		sc_archive_state(archive, &seen);
