@@ -101,6 +101,49 @@ lose_middle() {
 	sc-log check t
 }
 
+@test "the damaged object at which a partial restore stops fails the check until its loss is accepted" {
+	three
+	flip "$(segment A/t 1001)"
+	rm -r t
+	sc-log restore t -A A --partial
+	fails_check damage
+	[[ $output == *'offsets 1001 to 2000'* ]]
+	run -65 --separate-stderr sc-seal t -A A --json
+	reported '.first == 1001 and .last == 2000'
+	follow 'sc-seal t --accept-loss'
+	lists '1001-2000 accepted'
+	sc-log check t
+	rm -r t
+	sc-log restore t -A A --partial
+	sc-log check t
+	sc-seal t -A A
+}
+
+@test "the damaged object at which a partial restore stops can be put back" {
+	three
+	cp "$(segment A/t 1)" intact
+	truncate -s 100 "$(segment A/t 1)"
+	rm -r t
+	sc-log restore t -A A --partial
+	fails_check damage
+	cp intact "$(segment A/t 1)"
+	sc-seal t -A A
+	whole 3000
+}
+
+@test "rows that an older copy of the archive lacks are unarchived until sc-seal uploads them again" {
+	add 1 1000
+	cp -a A old
+	add 1001 2000
+	rm -r A
+	mv old A
+	run -2 sc-log check t --max-unarchived 1ms --json
+	jq -e '.unarchived_rows == 1000 and .failed == ["max-unarchived"]' <<<"$output"
+	sc-seal t -A A
+	sc-log check t --max-unarchived 1ms
+	whole 2000
+}
+
 @test "a log without an archive lists its losses, and verifies the rest" {
 	for rows in 1000 100000 1000; do
 		seq "$rows" | sc-log append -q --create t

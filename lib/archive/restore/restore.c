@@ -317,7 +317,10 @@ static bool is_intact(struct sc_restore *r, const struct sc_archive_item *item)
 	return !item->folded && sc_archive_verify_item(&r->archive, *item, &ignored) == 0;
 }
 
-/* The objects that stay in the archive were not fetched, so the former owner's findings still stand. */
+/*
+ * The objects that stay in the archive were not fetched, so the former owner's findings still stand.
+ * So does this restore's own, unless those rows were given up.
+ */
 static int inherit_damage(struct sc_restore *r, struct sc_err *err)
 {
 	struct sc_losses losses = { .latest_us = 0 };
@@ -330,11 +333,14 @@ static int inherit_damage(struct sc_restore *r, struct sc_err *err)
 	sc_ranges_clip(found, r->archive.epoch.floor, r->settings->floor.offset);
 	for (size_t i = 0; rc == 0 && i < r->archive.count; i++) {
 		const struct sc_archive_item *item = &r->archive.items[i];
+		const bool was_found = sc_ranges_overlap(found, item->first, item->last + 1);
+		const bool was_accepted = sc_ranges_reach(accepted, item->first) > item->last;
+		const bool is_new = item->first == r->unreadable && !was_accepted;
 
-		if (sc_ranges_overlap(found, item->first, item->last + 1) && !is_intact(r, item))
+		if (is_new || (was_found && !is_intact(r, item)))
 			rc = sc_ranges_add(&damage.found[SC_RETAIN_ARCHIVE], item->first,
 					   item->last + 1, err);
-		else if (sc_ranges_reach(accepted, item->first) > item->last)
+		else if (was_accepted)
 			rc = sc_ranges_add(&damage.accepted, item->first, item->last + 1, err);
 	}
 	if (rc == 0)

@@ -25,6 +25,7 @@ struct sc_restore {
 	uint64_t lost_rows;       /* after the last row that is restored, which is: */
 	uint64_t last;
 	struct sc_ranges rebuilt; /* damaged or missing segments for which pieces stand in */
+	uint64_t unreadable;      /* the first offset of the segment at which --partial stopped; 0: none */
 	uint64_t done, total;     /* bytes, for progress */
 	int64_t pace_us;          /* time of the row */
 	uint64_t pace_rows;       /* behind which so many come: how fast the log grew */

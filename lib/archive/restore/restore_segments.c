@@ -153,11 +153,13 @@ static int add_segments(struct sc_restore *r, struct sc_forecast *ahead, size_t 
 			continue;
 		}
 		rc = download(r, ahead, item, &info, err);
-		if (rc == 0)
+		if (rc == 0) {
 			rc = joins(r, i, &info, &front, err);
-		else if (r->o->partial && front.at < archive->count &&
-			 (rc == SC_E_DATA || rc == SC_E_NOLOG))
+		} else if (r->o->partial && front.at < archive->count &&
+			   (rc == SC_E_DATA || rc == SC_E_NOLOG)) {
+			r->unreadable = item->first;
 			rc = 0;
+		}
 		if (rc < 0)
 			return rc;
 		if (rc == 0) { /* what is above it is whole: the log begins there */
