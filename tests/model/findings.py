@@ -97,8 +97,8 @@ def audit_named(world: World, log: Log, stopped: Result) -> None:
     if missing and missing <= log.dropped_as_copy - archive.unreadable and not world.local(log).epoch:
         return  # the original may yet archive them, so they are no loss until this copy takes its place
     is_after_archive = missing and first > end and not missing & (log.owed | recorded)
-    if is_after_archive and awaits_owner(world, log, missing):
-        return  # it deleted them before there was an archive, whose owner has yet to upload them
+    if is_after_archive and awaits_owner(world, log, missing - log.archiving.dropped):
+        return  # the archive's owner has yet to upload them, or its record of having dropped them
     info = world.shell.query(f"sc-log info {log.path}").lines
     if info and any(loss["first"] <= last and first <= loss["last"] for loss in json.loads(info[0])["losses"]):
         return
