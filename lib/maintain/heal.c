@@ -76,24 +76,35 @@ static int repair_file(struct sc_round *r, struct sc_archive *archive, uint64_t 
 	return rc;
 }
 
-static bool was_given_up(struct sc_log *log, uint64_t offset)
+/*
+ * Whether the row at OFFSET was given up. Adjacent missing files form one hole until a repair divides
+ * it, so this then lowers *NEXT to any later part that was not.
+ */
+static bool was_given_up(struct sc_log *log, uint64_t offset, uint64_t *next)
 {
 	struct sc_hole *holes = NULL;
 	size_t count = 0;
 	bool found = false;
 
 	(void)sc_hole_list(log, &holes, &count, NULL);
-	for (const struct sc_hole *h = holes; h < holes + count; h++)
+	for (const struct sc_hole *h = holes; h < holes + count; h++) {
+		if (found && !h->accepted)
+			*next = MIN(*next, h->first);
 		found |= h->accepted && h->first <= offset && offset < h->next;
+	}
 	free(holes);
 	return found;
 }
 
-/* The file at OFFSET, which ends before NEXT, is damaged as WHY says. 1 if it was repaired. */
-static int repair(struct sc_round *r, uint64_t offset, uint64_t next, const struct sc_err *why,
+/*
+ * The file at OFFSET, which ends before *END, is damaged as WHY says. 1 if it was repaired. It lowers
+ * *END if the rest has to be examined separately.
+ */
+static int repair(struct sc_round *r, uint64_t offset, uint64_t *end, const struct sc_err *why,
 		  struct sc_err *err)
 {
 	struct sc_damage *damage = &r->target->damage;
+	uint64_t next = *end;
 	uint64_t first = why->first ? why->first : offset;
 	uint64_t last = why->first ? why->last : next - 1;
 	struct sc_log_state state;
@@ -115,10 +126,10 @@ static int repair(struct sc_round *r, uint64_t offset, uint64_t next, const stru
 	}
 	if (sc_damage_is_accepted(damage, first, next))
 		return 0;
-	if (was_given_up(r->target->log,
-			 first)) /* if the archive lacks them too, only scrubbing retries */
+	/* If the archive lacks given-up rows too, only scrubbing retries. */
+	if (was_given_up(r->target->log, first, end))
 		return rc == SC_E_DATA && !r->archive_err.code
-			       ? sc_ranges_add(&damage->accepted, first, next, err)
+			       ? sc_ranges_add(&damage->accepted, first, *end, err)
 			       : 0;
 	if (sc_damage_tolerates(damage, SC_RETAIN_LOCAL, first, next))
 		return 0;
@@ -192,7 +203,7 @@ static int heal_file(struct sc_round *r, uint64_t offset, uint64_t *ret_next, ui
 		const bool is_hole = *ret_bytes == 0;
 		const struct sc_offsets rows = { why.first, is_hole ? why.last + 1 : *ret_next };
 
-		rc = repair(r, offset, *ret_next, &why, err);
+		rc = repair(r, offset, ret_next, &why, err);
 		if (rc == 0)
 			rc = note_partial_repair(r, rows, is_hole, err);
 		return rc == 0 && is_hole ? forget_given_up(r, rows, err) : rc;

@@ -144,6 +144,24 @@ lose_middle() {
 	whole 2000
 }
 
+@test "a repair between an accepted loss and a new one does not accept the new one" {
+	three
+	rm "$(segment t 1001)" "$(segment A/t 1001)"
+	sc-seal t --scrub 0 --accept-loss
+	seq 3001 4000 | sc-log append -q t
+	sc-seal t --force
+	seq 4001 4010 | sc-log append -q t
+	rm "$(segment t 2001)" "$(segment t 3001)" t/index.mdb
+	run -65 --separate-stderr sc-seal t -A A --scrub 0 --json
+	reported '.first == 3001 and .last == 4000'
+	lists '1001-2000 accepted, 3001-4000 found'
+	fails_check damage
+	sc-log read t --from 2001 --to 3000 --payload | cmp - <(seq 2001 3000)
+	follow 'sc-seal t --accept-loss'
+	lists '1001-2000 accepted, 3001-4000 accepted'
+	sc-log check t
+}
+
 @test "a log without an archive lists its losses, and verifies the rest" {
 	for rows in 1000 100000 1000; do
 		seq "$rows" | sc-log append -q --create t
