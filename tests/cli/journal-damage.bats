@@ -48,6 +48,18 @@ continues() {
 	SC_BOOT_ID=next continues
 }
 
+@test "new damage in a journal is not accepted together with an earlier loss there" {
+	commit 1001 2001 3001 4001 5001
+	flip "$journal" "$(byte_of 2500)"
+	run -1 sc-log reindex t
+	flip "$journal" "$(byte_of 4500)"
+	run -65 --separate-stderr sc-seal t -A A --scrub 0 --json
+	reported '.first == 4001 and .last == 5000'
+	fails_check damage
+	follow 'sc-seal t --accept-loss'
+	sc-log check t
+}
+
 @test "appends continue after a truncated journal" {
 	shipped
 	truncate -s "$(byte_of 2500)" "$journal"
