@@ -4,6 +4,7 @@
  * The database is complete before the descriptor makes it a store. An existing log is marked as a
  * replica before its last rows are copied, so no local writer can add any that the store lacks.
  */
+#include <inttypes.h>
 #include <stdio.h>
 
 #include "base/file.h"
@@ -197,6 +198,11 @@ static int upload_rows(struct upload *u, struct sc_log *log, struct sc_err *err)
 		rc = sc_site_stopped(&u->site, err) ? SC_E_TIMEOUT
 						    : upload_entry(u, log, reader, err);
 	sc_reader_close(reader);
+	if (rc == SC_E_DATA && err && err->last) /* unlike a reader, a store cannot skip rows */
+		sc_err_next(err,
+			    "repair it from the archive: sc-seal %1$s --scrub 0; if that cannot, "
+			    "run: sc-log trim %1$s --before %2$" PRIu64,
+			    SC_WORD(sc_log_path(log)), err->last + 1);
 	return rc < 0 ? rc : 0;
 }
 

@@ -198,6 +198,22 @@ teardown() { sc_teardown; }
 	sc-log verify b/t
 }
 
+@test "an attach that meets lost rows advises a trim, after which it succeeds" {
+	for first in 1 11 21; do
+		rows "$first" $((first + 9)) | sc-log append -q --create a/t
+		sc-seal -q --force a/t
+	done
+	truncate -s 100 a/t/sealed/*11-*
+	run -65 sc-log attach --store "$store" a/t
+	[[ $output == *'sc-seal a/t --scrub 0; if that cannot, run: sc-log trim a/t --before 21' ]]
+	run -65 sc-seal a/t --scrub 0
+	sc-log trim a/t --before 21
+	sc-log attach --store "$store" a/t
+	update b
+	agree a b
+	[[ $(field b .rows) == 10 ]]
+}
+
 @test "an attach that fails at any write can be repeated" {
 	for n in $(seq 30); do
 		rm -rf a b bucket/*

@@ -430,6 +430,8 @@ def is_unrelated(second: Refusal, first: Refusal) -> bool:
         return True
     if second.command.name == "sc-log restore" and second.result.status == 65 and not second.command.has("--partial"):
         return True  # a hole in the archive
+    if second.command.name == "sc-log attach" and "last" in second.result.error:
+        return True  # damaged rows, which the refused command did not read
     return second.kind != first.kind and (second.result.status in (1, 74) or why in LACKING | {"damaged", "evicted"})
 
 
