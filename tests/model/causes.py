@@ -124,10 +124,15 @@ def never_expired(log: Log, archive: ArchiveFiles, rows: set[Row]) -> set[Row]:
     return {row for row in rows - set(timeline(first)) if row.offset < first.offset and log.stamp(row) > first.stamp}
 
 
+def clones(world: World, log: Log) -> list[Log]:
+    """A plain copy of a log archives under the same owner's name."""
+    others = [other for other in [*world.logs.values(), *world.backups.values()] if other is not log]
+    return [other for other in others if world.local(other).owner == world.local(log).owner]
+
+
 def has_clone(world: World, log: Log) -> bool:
-    """A plain copy of a replica archives under the same owner's name, but with hashes of its own."""
-    others = [other for other in [*world.logs.values(), *world.backups.values()] if other is not log and other.verified]
-    return any(world.local(other).owner == world.local(log).owner for other in others)
+    """The clone of a replica has hashes of its own."""
+    return any(other.verified for other in clones(world, log))
 
 
 def of_own_archive(world: World, log: Log) -> Causes:

@@ -94,6 +94,8 @@ def audit_named(world: World, log: Log, stopped: Result) -> None:
     if given_up and (log.store or world.local(log).is_backup) and not causes.owns_archive(world, log):
         return  # the archive's owner keeps the record, and another replica or a backup copies it only in a full scrub
     missing = {row for row in log.history if first <= row.offset <= last}
+    if given_up and missing & log.accepted_by_clone:
+        return  # its own next sc-seal copies the archive's record
     if missing and missing <= log.dropped_as_copy - archive.unreadable and not world.local(log).epoch:
         return  # the original may yet archive them, so they are no loss until this copy takes its place
     is_after_archive = missing and first > end and not missing & (log.owed | recorded)

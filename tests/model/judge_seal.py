@@ -324,6 +324,7 @@ class Seal(Deleting, commands=("sc-seal",)):
             log.saw_other_limits = False
         if result.status == 0 and (used or self.command.options.get("--scrub") == "0"):
             log.suspects = frozenset()
+            log.accepted_by_clone = frozenset()
             log.known_accepted = frozenset(archiving.accepted)
         stopped_at_log = result.refused and not self.why and world.incident and world.incident.stops_writers
         if used and not (result.killed or stopped_at_log or world.read_only == log.path):
@@ -386,13 +387,16 @@ class Seal(Deleting, commands=("sc-seal",)):
         in_use = [log for log in self.world.logs.values() if self.world.local(log).is_backup]
         backups = [b for b in [*self.world.backups.values(), *in_use] if b.stream == self.log.stream]
         backups = [b for b in backups if b.archive == self.path or b.store and b.store is self.log.store]
-        for peer in [self.log, *self.world.peers(self.log), *backups]:
+        clones = [log for log in causes.clones(self.world, self.log) if log.archive == self.path and not log.store]
+        for peer in [self.log, *self.world.peers(self.log), *backups, *clones]:
             peer.owed -= rows - self.world.local(peer).rows
         if result.status == 0 or self.command.has("--new-archive"):
             self.log.archiving.drop(rows)
             self.log.archiving.drop(rows & (self.damaged | self.archive.unreadable), destroyed=True)
             self.log.archiving.accepted |= rows
             self.log.archiving.dropped -= rows
+            for clone in clones:
+                clone.accepted_by_clone |= rows
 
     def check_sealed(self, local: files.LogFiles, archive: ArchiveFiles) -> None:
         world, now, unsealed = self.world, self.world.shell.now, local.rows - local.sealed

@@ -155,6 +155,7 @@ class Log:
     dropped_as_copy: frozenset[Row] = frozenset()  # unarchived rows that it deleted while another log owned the archive
     dropped_unconfirmed: frozenset[Row] = frozenset()  # rows that it deleted as unarchived, even if the archive had them
     known_accepted: frozenset[Row] = frozenset()  # rows that had been given up when its sc-seal last used the archive
+    accepted_by_clone: frozenset[Row] = frozenset()  # rows that a plain copy of it has given up since then
     reported: frozenset[Row] = frozenset()  # rows that sc-seal has reported as damaged or lost
     found_in_log: frozenset[Row] = frozenset()  # rows of the damaged files that sc-log check has named, or a full scrub has read
     found_in_archive: frozenset[Row] = frozenset()
