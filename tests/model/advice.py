@@ -363,9 +363,15 @@ def take(r: Refusal, way: Way, tried: set[str]) -> Refusal | None:
         return None  # the log is gone, or is no longer a replica
     result = perform(world, command)
     remaining = Refusal(world, command, result) if result.refused else None
-    if remaining and remaining.kind == r.kind and way.certain and not stopped:
+    if remaining and remaining.kind == r.kind and way.certain and not stopped and not has_learnt_of_loss(remaining, r):
         world.fault("advice", f"{r.command} advised '{way.text}', and is refused again with {result}")
     return remaining
+
+
+def has_learnt_of_loss(second: Refusal, first: Refusal) -> bool:
+    """Only sc-seal finds that the archive lacks the hole of a partial restore too. A trim then has other advice."""
+    was_uncompared = "have not been compared" in first.result.error.get("reason", "")
+    return was_uncompared and "given up as lost" in second.result.error.get("next", "")
 
 
 def has_restored_rows(r: Refusal) -> bool:

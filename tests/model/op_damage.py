@@ -187,6 +187,7 @@ def damage_file(world: World, log: Log, root: str, kind: str, path: str) -> None
     if path.endswith("/outages.jsonl") and done.how != "missing":  # a restore keeps a damaged line, which may hide a gap
         for restored in [other for other in world.logs.values() if other not in earlier_logs]:
             cure(world, restored)
+            give_up_damaged_outage(world, restored)
         if root != log.path:
             cure_inherited_outages(world, without_outages, done)
     damage.forget(done)
@@ -195,6 +196,14 @@ def damage_file(world: World, log: Log, root: str, kind: str, path: str) -> None
 
 def has_outages(log: Log) -> bool:
     return bool(files.read(f"{log.path}/outages.jsonl")[0])
+
+
+def give_up_damaged_outage(world: World, log: Log) -> None:
+    """A restored log that has uploaded its record with the damaged line has left no intact copy to put back."""
+    report = world.shell.query(f"sc-log check {log.path}").lines
+    if report and (advice := re.search(r"if it remains, give it up: (sed -i \d+d \S+\.jsonl)", report[0])):
+        world.shell.sh(advice[1])
+        cure(world, log)
 
 
 def cure_inherited_outages(world: World, logs: list[Log], done: Damage) -> None:
