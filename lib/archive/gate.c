@@ -341,6 +341,10 @@ int sc_gate_verify_recovered(struct sc_log *log, struct sc_archive *archive, str
 		const struct sc_offsets rows = first_outside(&losses.rows[SC_LOSS_ACCEPTED],
 							     rest.first, rest.next);
 
+		/* The verification passes over an object that is already known to be damaged. */
+		if (archive &&
+		    sc_ranges_overlap(&losses.rows[SC_LOSS_FOUND], rows.first, rows.next))
+			break;
 		rc = archive ? verify_trimmed(archive, rows, err) : 1;
 		if (rc != 1 || sc_gate_read_log(log, rows.first, rows.next) < rows.next)
 			break;
