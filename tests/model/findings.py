@@ -34,7 +34,9 @@ def audit_remembered(world: World, log: Log, message: str, failed: bool) -> None
     """Damage that was found stays reported until it is repaired, accepted or expired. MESSAGE is that of sc-log check."""
     due = log.owed - log.archiving.accepted
     log.found_in_log |= named_rows(log, message, "local file with ")
-    log.found_in_log &= (causes.damaged_rows(world, log) - log.reindexed) & due
+    damaged = causes.damaged_rows(world, log)
+    log.tolerated &= damaged
+    log.found_in_log &= (damaged - log.reindexed - log.tolerated) & due
     log.found_in_archive |= named_rows(log, message, "(?:archived object with|lost rows at) ")
     log.found_in_archive &= world.archive(log.archive).unreadable & due
     if is_missing(world, f"{log.archive}/list.json") and not causes.owns_archive(world, log) and world.local(log).floor == 1:

@@ -91,7 +91,8 @@ class Restore(Judge, commands=("sc-log restore",)):
         # These are reported with status 1.
         self.strangers = held.rows - set(timeline(self.tip))
         self.causes.add("diverged", self.strangers, binding=any(map(self.is_comparable, self.strangers)))
-        self.causes.add("diverged", later and command.has("--partial") and held.rows - self.archive.rows)  # they are in a hole
+        in_hole = (held.rows | causes.damaged_rows(self.world, backup)) - self.archive.rows
+        self.causes.add("diverged", later and command.has("--partial") and in_hole)
 
     def is_comparable(self, row: Row) -> bool:
         """The archive shows what it has at that offset. Other rows get the warning that only the backup has them."""

@@ -306,7 +306,7 @@ class Seal(Deleting, commands=("sc-seal",)):
         if moved and self.command.has("--new-archive") or accepts and (ours or usable or not self.path):
             self.give_up({row for row in log.history if row not in local.rows and row not in archive.rows}, result)
         if accepts and result.status == 0 and local.damaged:
-            log.found_in_log -= self.damaged  # the file is given up as a whole, even if the archive has some of its rows
+            log.tolerated |= self.damaged  # the file is given up as a whole, even if the archive has some of its rows
         if moved:
             self.leave_dropped_rows(result)
             if log.store:

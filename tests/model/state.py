@@ -159,6 +159,7 @@ class Log:
     reported: frozenset[Row] = frozenset()  # rows that sc-seal has reported as damaged or lost
     found_in_log: frozenset[Row] = frozenset()  # rows of the damaged files that sc-log check has named, or a full scrub has read
     found_in_archive: frozenset[Row] = frozenset()
+    tolerated: frozenset[Row] = frozenset()  # rows of the damaged files whose loss was accepted, in whole or in part
     suspects: frozenset[Row] = frozenset()  # archived rows that it may have found damaged since its sc-seal last looked
     aside: frozenset[str] = frozenset()  # the ids of the messages that its side files have had, unless they were discarded
     uploaded_aside: frozenset[str] = frozenset()  # those that its archive has had, unless sc-seal has had reason to doubt it
