@@ -381,8 +381,9 @@ class Seal(Deleting, commands=("sc-seal",)):
 
     def give_up(self, rows: set[Row], result: Result) -> None:
         must_warn = self.command.has("--new-archive") and not self.has_forgotten
-        if rows & self.log.owed and must_warn and result.status == 0 and not result.messages:
-            self.fault("silent", f"did not warn that only the old archive has the rows {spans(rows & self.log.owed)}")
+        left = (rows - self.local.rows) & self.log.owed  # the others went to the new archive, and have expired in this run
+        if left and must_warn and result.status == 0 and not result.messages:
+            self.fault("silent", f"did not warn that only the old archive has the rows {spans(left)}")
         # The copy of a replica follows its store to a new archive, as the other replicas do.
         in_use = [log for log in self.world.logs.values() if self.world.local(log).is_backup]
         backups = [b for b in [*self.world.backups.values(), *in_use] if b.stream == self.log.stream]
