@@ -219,7 +219,8 @@ def audit_check(world: World, log: Log) -> None:
     is_outdated = missed_acceptance or missed_takeover and "lost" in files.load(f"{log.path}/archive.json")
     if is_outdated and "the archive has lost rows" in said:
         failed = failed and failed - {"archive", "lost"}  # only its own sc-seal learns that they were put back or given up
-    if any(f"the archive has lost rows at offsets {row.offset} to" in said for row in archive.unsent):
+    unsent = archive.unsent | {row for row in log.archiving.dropped if observes and not archive.covers(row)}
+    if any(f"the archive has lost rows at offsets {row.offset} to" in said for row in unsent):
         failed = failed and failed - {"archive", "lost"}  # its owner could not upload them, and a replica may lag behind them
     doubts = doubts or "lost" in files.load(f"{log.path}/archive-shared.json")  # until the owner leads again
     if doubts or causes.is_damaged(world, log) or causes.is_forked(log) or log.store and log.store.replaced:
@@ -230,6 +231,7 @@ def audit_check(world: World, log: Log) -> None:
     unarchived = {row for row in local.rows & set(log.history) if not archive.covers(row) and row not in shared.rows}
     replaced = observes and local.epoch  # it counts the rows that it shipped until its next sc-seal
     unarchived -= log.archiving.accepted if log.store else set()
+    unarchived -= findings.named_rows(log, said, "lost rows at ")  # it reports those as lost instead
     # The store learns of a new archive when its owner leads, and never of a second one that an old copy began in the same epoch.
     is_second = local.shared_epoch == archive.epoch and local.shared_owner != archive.owner
     if observes and (local.shared_epoch < archive.epoch or is_second and files.on_s3(archive.path)):

@@ -142,7 +142,8 @@ class Update(Judge, commands=("sc-log replicate", "sc-log migrate")):
         path = files.store_archive(self.store.path)
         archive = self.world.archive(path)
         lacking = rows - archive.rows
-        self.causes.add("behind", self.log and lacking)
+        may_be_overtaken = self.store.leader  # it can prune between a new replica's creation and its first read
+        self.causes.add("behind", (self.log or may_be_overtaken) and lacking)
         skips_damage = not self.log and path and not files.on_s3(path)  # a new replica verifies a directory first
         self.causes.add("damaged", archive.absent or archive.damaged and not skips_damage)
         if path:
