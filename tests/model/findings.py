@@ -48,7 +48,9 @@ def audit_remembered(world: World, log: Log, message: str, failed: bool) -> None
 def awaits_verification(world: World, log: Log, report: dict) -> set[str]:
     """The problems that last until the log's own sc-seal finds out that somebody else has repaired an object."""
     if {"damage", "lost"} & set(report.get("failed", [])):
-        log.suspects |= world.archive(log.archive).unreadable
+        archive = world.archive(log.archive)
+        hole = {row for row in log.archiving.dropped if log.store and not archive.covers(row)}  # another replica can fill it
+        log.suspects |= archive.unreadable | hole
     message, problems = report.get("message", ""), set()
     if log.suspects & named_rows(log, message, "archived object with "):
         problems.add("damage")
