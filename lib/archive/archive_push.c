@@ -23,13 +23,36 @@
 
 #define TRIED "cannot archive"
 
-/* The object has our segment's name: does it hold the same rows, every one of them? 1, 0; else
- * its etag cannot be told. */
-static int has_same_rows(struct sc_archive *archive, const struct sc_archive_item *item,
-			 const char *key, struct sc_store_info *ret_info, struct sc_err *err)
+/* 1: the segment in FD is intact and has the rows of PROOF. 0: it has others. */
+static int matches_proof(int fd, const char *path, const struct sc_log_proof *proof,
+			 struct sc_err *err)
+{
+	struct sc_segment *segment = NULL;
+	char hash[sizeof(proof->hash)];
+	int rc = sc_segment_open_fd(fd, path, &segment, err);
+
+	if (rc == 0)
+		rc = sc_segment_verify(segment, err);
+	if (rc == 0) {
+		const struct sc_segment_info *info = sc_segment_info(segment);
+
+		sc_hash_text(&info->hash, hash);
+		rc = info->rows == proof->rows && strcmp(hash, proof->hash) == 0;
+	}
+	sc_segment_close(segment);
+	return rc;
+}
+
+/*
+ * Whether the object with the name of the segment in FD has the same rows. 1, 0. The file itself is
+ * compared, because the log does not read those of its rows that were trimmed.
+ */
+static int has_same_rows(struct sc_archive *archive, int fd, const struct sc_archive_item *item,
+			 const char *path, const char *key, struct sc_store_info *ret_info,
+			 struct sc_err *err)
 {
 	struct sc_archive_item theirs = *item;
-	struct sc_log_proof here, there;
+	struct sc_log_proof there;
 	int rc = sc_store_head(archive->store, key, ret_info, err);
 
 	theirs.bytes = ret_info->size;
@@ -37,9 +60,7 @@ static int has_same_rows(struct sc_archive *archive, const struct sc_archive_ite
 		rc = sc_archive_add(archive, &theirs, err);
 	if (rc == 0)
 		rc = sc_archive_verify(archive, item->first, item->last + 1, &there, err);
-	if (rc == 0)
-		rc = sc_log_verify(sc_log_path(archive->log), item->first, item->last, &here, err);
-	return rc < 0 ? rc : here.rows == there.rows && !strcmp(here.hash, there.hash);
+	return rc < 0 ? rc : matches_proof(fd, path, &there, err);
 }
 
 /*
@@ -55,7 +76,7 @@ static int replace_same(struct sc_archive *archive, int fd, const struct sc_arch
 	int rc;
 
 	sc_err_clear(&other);
-	rc = has_same_rows(archive, item, key, &info, &other);
+	rc = has_same_rows(archive, fd, item, path, key, &info, &other);
 	if (rc < 0 && sc_err_has_cause(&other, SC_CAUSE_OFFLINE)) {
 		*err = other;
 		return rc;

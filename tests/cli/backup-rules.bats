@@ -261,6 +261,19 @@ spares_backup() {
 	has_rows t 6
 }
 
+@test "a segment with trimmed rows is compared with another copy's object of its name" {
+	add 1 3
+	seq 4 9 | sc-log append -q t
+	sc-log backup t bk/t
+	sc-seal t --force --archive A --level 1
+	rm -r t
+	sc-log restore t --backup bk/t
+	sc-log trim t --before 6 --drop-unarchived
+	sc-seal t --force --archive A --level 19
+	has_rows t 9
+	sc-log check t
+}
+
 # leaves_foreign_object COMMAND...: it harms an object at offsets that a restored log has skipped.
 leaves_foreign_object() {
 	add 1 3
