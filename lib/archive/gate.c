@@ -341,7 +341,7 @@ int sc_gate_verify_recovered(struct sc_log *log, struct sc_archive *archive, str
 		const struct sc_offsets rows = first_outside(&losses.rows[SC_LOSS_ACCEPTED],
 							     rest.first, rest.next);
 
-		/* The verification passes over an object that is already known to be damaged. */
+		/* verify_trimmed reads the listed objects, and the owner unlists a damaged one. */
 		if (archive &&
 		    sc_ranges_overlap(&losses.rows[SC_LOSS_FOUND], rows.first, rows.next))
 			break;
