@@ -702,7 +702,8 @@ void sc_archive_state(const struct sc_archive *archive, struct sc_archive_state 
 	first = next = floor;
 	if (archive->count) {
 		first = archive->items[0].first;
-		if (ships->count && ships->items[0].last < first) /* trimmed before it was sealed */
+		/* Rows that were trimmed before they were sealed are only in pieces. */
+		if (ships->count && ships->items[0].first < first)
 			first = ships->items[0].first;
 		next = archive->items[archive->count - 1].last + 1;
 	} else if (ships->count) {

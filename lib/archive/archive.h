@@ -82,9 +82,10 @@ int sc_archive_offset_at(struct sc_archive *archive, int64_t when_us, uint64_t *
  * next_offset if it is not archived yet. */
 int sc_archive_row_offset(struct sc_archive *archive, uint64_t row, uint64_t *ret_offset,
 		struct sc_err *err);
-/* 1 and the point before the first segment; 0 if there is none, or its start is lost or expired. */
+/* 1 and the point before the first row; 0 if there is no segment, or the start is lost or expired.
+ * Its bytes and time are those of the first segment, even if pieces precede that. */
 int sc_archive_start(struct sc_archive *archive, struct sc_log_point *ret_point, struct sc_err *err);
-/* The same for the oldest segment within LIMIT from which no row is missing up to END. */
+/* The point before the oldest segment within LIMIT from which no row is missing up to END. */
 int sc_archive_unbroken_start(struct sc_archive *archive, const struct sc_keep *limit,
 			      const struct sc_log_point *end, struct sc_log_point *ret_point, struct sc_err *err);
 /* Parses the archive's log.json into SETTINGS, which is initialized. */

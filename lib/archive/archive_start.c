@@ -1,4 +1,6 @@
 /* archive_start.c: where a new copy of a log can begin in its archive. */
+#include <sys/param.h>
+
 #include "archive/archive_internal.h"
 #include "archive/losses.h"
 #include "archive/outages.h"
@@ -48,14 +50,37 @@ static int point_before(struct sc_archive *archive, size_t i, struct sc_log_poin
 	return 1;
 }
 
+/* Moves POINT from the first segment back over the pieces before it. 1; 0: one of them is missing. */
+static int pass_pieces(struct sc_archive *archive, struct sc_log_point *point, struct sc_err *err)
+{
+	struct sc_archive_state kept;
+	uint64_t rows;
+	int rc;
+
+	sc_archive_state(archive, &kept);
+	if (kept.first_offset >= point->offset)
+		return 1;
+	rc = sc_archive_rows_shipped(archive, kept.first_offset, point->offset, &rows, err);
+	if (rc < 0)
+		return rc == SC_E_NOLOG ? 0 : rc;
+	point->offset = kept.first_offset;
+	point->rows -= MIN(rows, point->rows);
+	return 1;
+}
+
 int sc_archive_start(struct sc_archive *archive, struct sc_log_point *ret_point, struct sc_err *err)
 {
+	struct sc_log_point point;
 	int rc = sc_pages_seek(archive, 0, err);
 
-	if (rc < 0)
-		return rc;
-	return archive->count && is_whole(archive, 0) ? point_before(archive, 0, ret_point, err)
-						      : 0;
+	if (rc < 0 || !archive->count || !is_whole(archive, 0))
+		return MIN(rc, 0);
+	rc = point_before(archive, 0, &point, err);
+	if (rc == 1)
+		rc = pass_pieces(archive, &point, err);
+	if (rc == 1)
+		*ret_point = point;
+	return rc;
 }
 
 /* Reading every object twice is too expensive over a network, so there the owner's findings select them. */

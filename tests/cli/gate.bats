@@ -189,6 +189,29 @@ trimmed_stay_deleted() {
 	has_only A/t 101 110
 }
 
+# pieces_stay_first OFFSET: rows 11 to 13 are shipped, and a repair begins the first segment at OFFSET.
+pieces_stay_first() {
+	seq 10 | sc-log append -q --create t
+	sc-seal t --force
+	sc-log trim t --before 11
+	seq 11 13 | sc-log append -q t
+	sc-seal t --archive A --ship
+	seq 14 16 | sc-log append -q t
+	sc-log trim t --before "$1"
+	sc-seal t --archive A --ship
+	rm t/journal/*11.journal
+	run -1 sc-log reindex t
+	sc-seal t --archive A --scrub 0
+	[[ -f $(segment A/t "$1") ]]
+	has_only A/t 11 16
+	has_only t 11 16
+	equal "$(sc-log info A/t --json | jq .rows)" 6
+}
+
+@test "a piece before the first segment is read and counted" { pieces_stay_first 14; }
+
+@test "a piece that overlaps the first segment is read and counted" { pieces_stay_first 13; }
+
 @test "rows that were dropped unarchived stay a hole" {
 	add 1 100
 	seq 101 200 | sc-log append -q t
