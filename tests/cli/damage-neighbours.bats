@@ -48,6 +48,19 @@ reads_across_gap() {
 	run -65 sc-catchup t --from 4
 }
 
+@test "the check says that there is more damage if both copies have some" {
+	three
+	sc-log trim t --before 1001
+	flip "$(segment t 2001)"
+	has_rows t 3000
+	run -2 sc-log check t
+	[[ $output == *'offsets 2001 to 3000 is damaged'* ]]
+	flip "$(segment A/t 1)"
+	run -65 sc-catchup t
+	run -2 sc-log check t
+	[[ $output == *'offsets 2001 to 3000, among others, is damaged'* ]]
+}
+
 @test "the advice after a missing first object does not skip those of its rows that the log has" {
 	add 1 6
 	add 7 9

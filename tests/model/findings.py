@@ -118,5 +118,7 @@ def audit_named(world: World, log: Log, stopped: Result) -> None:
         return  # the check of an unreadable log reports only the file that stops it
     if "archive" in report.get("failed", []) and causes.of_own_archive(world, log).all - {"lost"}:
         return  # it rightly reports the whole archive
+    if ", among others, is damaged" in report.get("message", ""):
+        return  # it names only the first damaged file, and its advice repairs all
     if not any(first <= row.offset <= last for row in named_rows(log, report.get("message", ""))):
         world.fault("unnamed", f"neither info nor check of {log.path} names the offsets {first} to {last}; {stopped}")

@@ -290,19 +290,26 @@ static int add_holes(struct sc_log *log, struct sc_damage *damage, struct sc_err
 	return rc;
 }
 
-static void describe(const struct sc_log *log, int tier, const struct sc_ranges *found,
-		     struct sc_err *problem)
+/* Names the first range that was found, a local one if there is any. 1; 0: there is none. */
+static int describe(const struct sc_log *log, const struct sc_damage *damage,
+		    struct sc_err *problem)
 {
-	const struct sc_offsets *range = &found->items[0];
+	const size_t local = damage->found[SC_RETAIN_LOCAL].count;
+	const size_t count = local + damage->found[SC_RETAIN_ARCHIVE].count;
+	const int tier = local ? SC_RETAIN_LOCAL : SC_RETAIN_ARCHIVE;
+	const struct sc_offsets *range = damage->found[tier].items;
 
+	if (!count)
+		return 0;
 	sc_err_set(problem, SC_E_DATA, "damage in",
 		   "%s with offsets %" PRIu64 " to %" PRIu64 "%s is damaged or missing",
 		   tier == SC_RETAIN_LOCAL ? "a local file" : "an archived object", range->first,
-		   range->next - 1, found->count > 1 ? ", among others," : "");
+		   range->next - 1, count > 1 ? ", among others," : "");
 	sc_log_err(log, problem);
 	sc_err_next(problem, "repair it with: sc-seal %s --scrub 0", SC_WORD(sc_log_path(log)));
 	sc_err_cause(problem, SC_CAUSE_DAMAGED);
 	sc_err_range(problem, range->first, range->next - 1);
+	return 1;
 }
 
 int sc_damage_check(struct sc_log *log, bool look, struct sc_err *ret_problem, struct sc_err *err)
@@ -315,13 +322,11 @@ int sc_damage_check(struct sc_log *log, bool look, struct sc_err *ret_problem, s
 		rc = sc_damage_read(log, &damage, err);
 	if (rc == 0 && look)
 		rc = add_holes(log, &damage, err);
-	for (int tier = 0; rc == 0 && tier < SC_RETAIN_TIERS; tier++) {
+	for (int tier = 0; rc == 0 && tier < SC_RETAIN_TIERS; tier++)
 		sc_ranges_clip(&damage.found[tier], tier == SC_RETAIN_LOCAL ? state.floor : 1,
 			       state.next_offset);
-		rc = damage.found[tier].count != 0;
-		if (rc == 1)
-			describe(log, tier, &damage.found[tier], ret_problem);
-	}
+	if (rc == 0)
+		rc = describe(log, &damage, ret_problem);
 	sc_damage_done(&damage);
 	return rc;
 }
@@ -329,16 +334,14 @@ int sc_damage_check(struct sc_log *log, bool look, struct sc_err *ret_problem, s
 int sc_damage_check_holes(struct sc_log *log, struct sc_err *ret_problem, struct sc_err *err)
 {
 	struct sc_damage damage = { .hash = 0 };
-	struct sc_ranges *holes = &damage.found[SC_RETAIN_LOCAL];
 	int rc = sc_damage_read(log, &damage, err);
 
-	holes->count = 0;
+	for (int tier = 0; tier < SC_RETAIN_TIERS; tier++)
+		damage.found[tier].count = 0;
 	if (rc == 0)
 		rc = add_holes(log, &damage, err);
-	if (rc == 0 && holes->count) {
-		describe(log, SC_RETAIN_LOCAL, holes, ret_problem);
-		rc = 1;
-	}
+	if (rc == 0)
+		rc = describe(log, &damage, ret_problem);
 	sc_damage_done(&damage);
 	return rc;
 }
