@@ -201,7 +201,8 @@ static int upload_rows(struct upload *u, struct sc_log *log, struct sc_err *err)
 	if (rc == SC_E_DATA && err && err->last) /* unlike a reader, a store cannot skip rows */
 		sc_err_next(err,
 			    "repair it from the archive: sc-seal %1$s --scrub 0; if that cannot, "
-			    "run: sc-log trim %1$s --before %2$" PRIu64,
+			    "save the earlier rows with sc-catchup, then delete them: "
+			    "sc-log trim %1$s --before %2$" PRIu64,
 			    SC_WORD(sc_log_path(log)), err->last + 1);
 	return rc < 0 ? rc : 0;
 }

@@ -205,8 +205,10 @@ teardown() { sc_teardown; }
 	done
 	truncate -s 100 a/t/sealed/*11-*
 	run -65 sc-log attach --store "$store" a/t
-	[[ $output == *'sc-seal a/t --scrub 0; if that cannot, run: sc-log trim a/t --before 21' ]]
+	[[ $output == *'sc-seal a/t --scrub 0; if that cannot, save '*' sc-catchup, then delete them: sc-log trim a/t --before 21' ]]
 	run -65 sc-seal a/t --scrub 0
+	run -65 --separate-stderr sc-catchup a/t
+	[[ ${#lines[@]} == 10 ]]
 	sc-log trim a/t --before 21
 	sc-log attach --store "$store" a/t
 	update b
