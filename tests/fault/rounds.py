@@ -432,6 +432,7 @@ class World:
         others = [w for w in self.workers if w not in self.writers]
         for s in self.subs:
             if s.next is None:
+                s.close()  # its live connection may have earlier rows that it has not read
                 s.next = whole + 1
 
         def arrived():
