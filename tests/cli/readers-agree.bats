@@ -510,7 +510,7 @@ displace() { sc-log restore -q other/t --archive archive >/dev/null 2>&1; }
 	mkdir logs
 	serve server --dir logs --replay-archive
 	for first in 1 11; do
-		rm -rf logs/t archive/t
+		wait_for rm -rf logs/t archive/t # the server may create a file there meanwhile
 		seq "$first" $((first + 2)) | sc-log append -q --create next/t
 		sc-seal -q next/t --force --archive archive --keep-local 1B
 		sc-catchup next/t >want
