@@ -175,6 +175,19 @@ static int make_space(const struct expiry *e, uint64_t floor, struct sc_err *err
 	return rc < 0 ? rc : remove_below(e->archive, floor, e->options, err);
 }
 
+/* As in a new listing, pieces below FLOOR become strays, which the next push deletes. */
+static void forget_pieces(struct sc_archive *archive, uint64_t floor)
+{
+	struct sc_archive_items *ships = &archive->ships;
+	const size_t drop = sc_archive_at(ships->items, ships->count, floor);
+
+	if (!drop)
+		return;
+	ships->count -= drop;
+	memmove(ships->items, ships->items + drop, ships->count * sizeof(*ships->items));
+	archive->strays = true;
+}
+
 /* Rows below FLOOR are given up, from now on and for all. */
 static int raise_floor(void *arg, uint64_t floor, struct sc_err *err)
 {
@@ -193,6 +206,7 @@ static int raise_floor(void *arg, uint64_t floor, struct sc_err *err)
 		return rc;
 	archive->count -= drop;
 	memmove(archive->items, archive->items + drop, archive->count * sizeof(*archive->items));
+	forget_pieces(archive, floor);
 	archive->listed_anew = archive->expired = true;
 	return 0;
 }

@@ -212,6 +212,26 @@ pieces_stay_first() {
 
 @test "a piece that overlaps the first segment is read and counted" { pieces_stay_first 13; }
 
+# expires_piece OPTION...: one run with these options expires a piece, and the dropped rows after it.
+expires_piece() {
+	add 1 9
+	seq 10 12 | sc-log append -q t
+	sc-seal t --archive A --ship
+	seq 13 17 | sc-log append -q t
+	sc-log trim t --before 16 --drop-unarchived
+	sc-seal t --force --archive A --keep-archive 1K "$@"
+	has_only A/t 16 17
+	sc-log check t
+	sc-seal t --archive A
+	equal "$(find A/t -name '*.blocks')" ''
+}
+
+@test "a piece expires in the run that passes the dropped rows after it" { expires_piece; }
+
+@test "a piece expires in a run that verifies the archive" { expires_piece --scrub 0; }
+
+@test "a piece expires in a run that accepts losses" { expires_piece --accept-loss; }
+
 @test "rows that were dropped unarchived stay a hole" {
 	add 1 100
 	seq 101 200 | sc-log append -q t
