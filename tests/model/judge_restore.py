@@ -145,7 +145,8 @@ class Restore(Judge, commands=("sc-log restore",)):
         if local.tip and not leads_to(local.tip, log.tip):
             self.fault("foreign", f"built a log that ends with {local.tip.line}, not with {log.tip and log.tip.line}")
         newest = world.newest(source.limits for source in reversed(self.evidence) if source.stream == local.stream)
-        if local.limits.tiers != newest.tiers and local.limits != world.newest([local.limits, newest]):
+        is_outdated = local.limits.tiers != newest.tiers and local.limits != world.newest([local.limits, newest])
+        if is_outdated and not self.warns_of_misdated(newest, result):
             self.fault("limits", f"built a log with the retention {local.limits.options}, not with {newest.options}")
         if local.limits.tiers not in [source.limits.tiers for source in self.evidence]:
             self.fault("limits", f"built a log with the retention {local.limits.options}, which none of its sources has")
@@ -164,6 +165,11 @@ class Restore(Judge, commands=("sc-log restore",)):
             if was_owner and other is not log:  # a resumed restore has owned the archive since its first attempt
                 other.displaced_by = None if other.may_reuse else local.owner
                 other.displaced_after = self.archive.tip
+
+    def warns_of_misdated(self, newest: files.Limits, result: Result) -> bool:
+        """Only their times order the limits of two copies, and NEWEST were recorded while the clock was behind."""
+        is_misdated = self.world.clock_moved and any(0 < newest.stamp < source.limits.stamp for source in self.evidence)
+        return bool(is_misdated) and "record different retention limits" in result.stderr
 
     def accept_losses(self, log: Log, local: files.LogFiles) -> None:
         """What the operator has given up stays so, if the archive knows. Like reindex, --partial accepts the log's hole."""
