@@ -274,6 +274,20 @@ spares_backup() {
 	sc-log check t
 }
 
+@test "an object that differs from a segment only in trimmed rows is not replaced" {
+	add 1 3
+	mkdir other
+	cp -a t other/t
+	printf '%s\n' 40 50 6 7 8 9 | sc-log append -q other/t
+	sc-seal other/t --force
+	seq 4 9 | sc-log append -q t
+	sc-log trim t --before 6 --drop-unarchived
+	cp "$(segment other/t 4)" A/t/sealed
+	run -65 sc-seal t --force --archive A
+	[[ $output == *'different contents'* ]]
+	cmp "$(segment other/t 4)" "$(segment A/t 4)"
+}
+
 # leaves_foreign_object COMMAND...: it harms an object at offsets that a restored log has skipped.
 leaves_foreign_object() {
 	add 1 3
