@@ -143,6 +143,17 @@ int sc_archive_shared_read(const struct sc_log *log, struct sc_archive_record *r
 			 record, err);
 }
 
+/*
+ * Whether OWN has seen the owner's archive reach further than SHARED, which the owner only publishes when it
+ * leads. An accepted loss counts as held, so an archive that was cut short on purpose is not behind.
+ */
+static bool has_seen_more(const struct sc_archive_record *own,
+			  const struct sc_archive_record *shared)
+{
+	return own->seen_epoch == shared->epoch && own->end > shared->end &&
+	       !sc_ranges_overlap(&shared->held, own->end - 1, UINT64_MAX);
+}
+
 /* Machines may mount one archive at different paths, so only a change of the store's URL counts. */
 static void follow_store(struct sc_archive_record *own, const struct sc_archive_record *shared)
 {
@@ -154,7 +165,8 @@ static void follow_store(struct sc_archive_record *own, const struct sc_archive_
 		sc_archive_record_done(own);
 		memcpy(own->url, shared->url, sizeof(own->url));
 	}
-	if (shared->epoch > own->epoch && shared->epoch >= own->seen_epoch)
+	if (shared->epoch > own->epoch && shared->epoch >= own->seen_epoch &&
+	    !has_seen_more(own, shared))
 		own->end = shared->end;
 	own->shared_epoch = shared->epoch;
 	own->shared_url_hash = hash;

@@ -276,6 +276,38 @@ owner_is() { # NODE
 	[[ $(field b .rows) == 0 && $(sc-catchup b/t | wc -l) == 100 ]]
 }
 
+# The archive is put back to row 5. b has deleted rows 6 to 9, which the store does not know as archived.
+put_back_archive() { # OPTION...: of a's sc-seal
+	rows 1 5 | lead a --create
+	seal a
+	rows 6 9 | lead a
+	update b
+	cp -a archive older
+	seal a "$@"
+	seal b --keep-local 1ms
+	[[ $(field b .rows) == 0 ]]
+	rm -r archive
+	mv older archive
+	refused 65 'it lacks offsets 6 to 9' sc-seal --archive archive b/t
+	run -2 sc-log check b/t
+	[[ $output == *'it lacks offsets 6 to 9'* ]]
+}
+
+@test "a follower reports an older archive that lacks rows which it has deleted, until the owner uploads them" {
+	put_back_archive
+	seal a
+	seal b
+	sc-catchup b/t --payload | cmp - <(rows 1 9)
+}
+
+@test "a follower accepts an older archive once the owner has accepted the loss" {
+	put_back_archive --keep-local 1ms
+	seal a --accept-loss
+	lead a </dev/null
+	update b
+	seal b
+}
+
 make_hole() { # b leads, and has archived all but rows 51 to 100, which it dropped
 	rows 1 50 | lead a --create
 	seal a
