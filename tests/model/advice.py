@@ -255,8 +255,12 @@ def way_of(r: Refusal, text: str, certain: bool) -> Way | None:
     return Way(text, lambda: blank.sub(files.url(place), commands), certain=False) if place else None
 
 
+def has_crashed_on_index(r: Refusal) -> bool:
+    return r.result.status < 0 and bool(r.world.incident) and r.world.incident.kind == "index"
+
+
 def ways_out(r: Refusal) -> list[Way]:
-    if r.result.status < 0 and r.world.incident and r.world.incident.kind == "index":
+    if has_crashed_on_index(r):
         return [Way("after a crash in LMDB, see sc-log(5)", lambda: f"sc-log reindex {r.command.path}", certain=True)]
     ways = []
     for sentence in r.result.error.get("next", "").split("; "):
@@ -410,6 +414,8 @@ def is_unrelated(second: Refusal, first: Refusal) -> bool:
     """
     why = second.result.error.get("why")
     added = second.command.options.keys() - first.command.options.keys()
+    if has_crashed_on_index(second):
+        return not has_crashed_on_index(first)  # the refused command did not write to the damaged page
     if why == "archive_missing" and "--move-archive" in added:
         return True
     if why == "diverged" and "--move-archive" in added and first.archive and os.path.dirname(first.archive) != first.places[0]:

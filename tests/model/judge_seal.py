@@ -331,6 +331,7 @@ class Seal(Deleting, commands=("sc-seal",)):
             log.noticed = set() if world.full else set(self.causes.binding)
         if result.refused or used and result.status == 0:
             log.failed = result.refused or causes.is_damaged(world, log)  # a replica that only observes still reports it
+        log.failed |= result.killed and "ahead" in self.causes.all  # it may have recorded its refusal before it was killed
         if used and result.status == 0 or moved:
             archiving.place = files.directory(self.command.options["--archive"]) if used else archiving.place
         if local.skipped_to > self.local.skipped_to:
