@@ -71,6 +71,7 @@ int sc_holdings_save(struct sc_archive *archive, struct sc_err *err)
 {
 	struct sc_archive_record *record = &archive->record;
 	const struct sc_archive_items *unseen = &archive->unseen;
+	const bool is_follower = sc_archive_observes(archive) && sc_log_store(archive->log);
 	uint64_t end = archive->count ? archive->items[archive->count - 1].last + 1 : 0;
 	uint64_t start = MAX(archive->count ? archive->items[0].first : 1, archive->epoch.floor);
 	struct sc_ranges lost = { .items = NULL };
@@ -83,8 +84,11 @@ int sc_holdings_save(struct sc_archive *archive, struct sc_err *err)
 		archive->unsaved = true;
 	}
 	/* Two replicas can also start one each in the same epoch. */
-	if (sc_archive_observes(archive) && sc_log_store(archive->log) && end < record->end)
+	if (is_follower && end < record->end)
 		sc_ranges_clip(&record->held, 0, end);
+	/* Only the owner can accept the loss of the last rows, so a follower must not forget them. */
+	if (is_follower && unseen->count)
+		end = MAX(end, unseen->items[unseen->count - 1].last + 1);
 	rc = sc_holdings_add(archive, 1, expired_end(archive), err);
 	for (size_t i = 0; rc == 0 && i < unseen->count; i++)
 		rc = sc_ranges_add(&lost, unseen->items[i].first, unseen->items[i].last + 1, err);

@@ -14,6 +14,9 @@
 #define CATCH_UP "sc-log replicate --once --store %s %s"
 #define START_OVER "if that is lost, run: sc-seal %s --archive NEW --new-archive"
 #define USE_RECORDED "use the recorded archive; otherwise"
+#define ASK_OWNER \
+	"use the complete archive, or run sc-seal on the archive's owner; after it has accepted " \
+	"a loss, use sc-log replicate --once there and then here; if both are lost"
 #define IF_GONE "; if that was a test or no longer exists"
 #define ATTEMPTS 3 /* the owner may replace an object that is being compared */
 
@@ -413,6 +416,8 @@ static void advise_incomplete(const struct sc_archive *archive, struct sc_err *e
 	else if (is_copy || !strcmp(archive->epoch.owner, archive->record.owner))
 		sc_err_next(err, "%s, run: sc-seal %s --archive %s --accept-loss", lead,
 			    SC_WORD(sc_log_path(archive->log)), location_of(archive, directory));
+	else if (sc_archive_observes(archive))
+		advise_takeover(archive, ASK_OWNER, "--accept-loss --take-over", err);
 	else
 		advise_takeover(archive, lead, "--accept-loss --take-over", err);
 }

@@ -290,7 +290,9 @@ put_back_archive() { # OPTION...: of a's sc-seal
 	mv older archive
 	refused 65 'it lacks offsets 6 to 9' sc-seal --archive archive b/t
 	run -2 sc-log check b/t
-	[[ $output == *'it lacks offsets 6 to 9'* ]]
+	[[ $output == *'it lacks offsets 6 to 9'*"run sc-seal on the archive's owner"* ]]
+	seal b --accept-loss
+	run -65 seal b
 }
 
 @test "a follower reports an older archive that lacks rows which it has deleted, until the owner uploads them" {
@@ -303,7 +305,7 @@ put_back_archive() { # OPTION...: of a's sc-seal
 @test "a follower accepts an older archive once the owner has accepted the loss" {
 	put_back_archive --keep-local 1ms
 	seal a --accept-loss
-	lead a </dev/null
+	update a
 	update b
 	seal b
 }
