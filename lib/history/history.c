@@ -364,6 +364,16 @@ static bool may_fill_hole(const struct sc_history *h)
 	return archive_state(h).last_offset && h->next < archive_state(h).common_next;
 }
 
+/* A log records a new archive before that has a log.json, and it can fill no hole until it has rows. */
+static bool awaits_first_upload(const struct sc_history *h)
+{
+	struct sc_archive_status status;
+	struct sc_err ignored;
+
+	return sc_archive_status(h->log, &status, &ignored) == 0 && status.has_archive &&
+	       !status.next;
+}
+
 static int resume(struct sc_history *h, struct sc_err *err);
 
 /*
@@ -401,6 +411,8 @@ static int bypass_hole(struct sc_history *h, struct sc_err *why, struct sc_err *
 			return resume(h, err);
 	}
 	hint_archive(h);
+	if (rc == SC_E_NOLOG && awaits_first_upload(h))
+		rc = 0;
 	if (rc < 0 && rc != SC_E_DATA)
 		return rc;
 	if (end && !why->cause)

@@ -391,3 +391,23 @@ hide_fork() {
 	done
 	((status == 0 && n > 5))
 }
+
+@test "a reader names the missing rows of a log wherever the start of its archive is killed" {
+	for first in 1 4; do
+		seq "$first" $((first + 2)) | sc-log append -q --create base
+		sc-seal base --force
+	done
+	rm base/sealed/*1-*3.ndjson.zst
+	run -1 sc-log reindex base
+	for ((n = 1; ; n++)); do
+		rm -rf t ar
+		mkdir ar
+		cp -a base t
+		run env SC_FAIL="sync:$n:0:$PWD:$PWD/fired" LD_PRELOAD="$SC_BUILD/fault/fail.so" \
+			ASAN_OPTIONS="${ASAN_OPTIONS:+$ASAN_OPTIONS:}verify_asan_link_order=0" sc-seal t --archive ar
+		((status == 137)) || break
+		run -65 --separate-stderr sc-catchup t --json
+		[[ $(jq -c '[.first, .last]' <<<"${stderr_lines[-1]}") == '[1,3]' ]]
+	done
+	((n > 5))
+}
