@@ -24,6 +24,7 @@ class View:
     lost: set[Row]  # damage has left these without a copy
     excused: bool  # it may fail for another reason
     damaged: bool  # it needs the other copy of some rows
+    gone: list[tuple[int, int]]  # the first and last offsets of the archive's listed objects that are missing
 
 
 def audit(world: World) -> None:
@@ -91,8 +92,18 @@ def audit_reader(world: World, command: str, view: View, log: Log | None = None)
     audit_advice(world, command, result, view.at_hand & set(view.history))  # a replica may lag behind its archive
     unread = view.owed & view.at_hand - set(rows)
     for wanted, run in itertools.groupby(view.history, unread.__contains__):
-        if wanted:
-            audit_range(world, command, list(run), log)
+        for part in split_at_unproven_gaps(list(run), view) if wanted else []:
+            audit_range(world, command, part, log)
+
+
+def split_at_unproven_gaps(rows: list[Row], view: View) -> list[list[Row]]:
+    """A reader stops at an offset gap within a missing object, even if older objects have the rows on both sides."""
+    parts = [[rows[0]]]
+    for before, row in itertools.pairwise(rows):
+        if row.offset > before.offset + 1 and any(first <= before.offset and row.offset <= last for first, last in view.gone):
+            parts.append([])
+        parts[-1].append(row)
+    return parts
 
 
 def audit_advice(world: World, command: str, result: Result, at_hand: set[Row]) -> None:
@@ -129,14 +140,14 @@ def view_of_log(world: World, log: Log) -> View:
     excused = excused or needs_archive and (foreign or found.all - explained - {"taken_over"})
     excused = excused or world.incident and world.incident.kind == "journal"  # it cannot know which offsets had rows
     owed = log.owed | local.rows & set(log.history)
-    return View(log.history, owed, at_hand, lost, bool(excused), bool(damaged or archive.damaged or archive.absent))
+    return View(log.history, owed, at_hand, lost, bool(excused), bool(damaged or archive.damaged or archive.absent), archive.gone)
 
 
 def view_of_archive(archive: files.ArchiveFiles) -> View:
     history, present = timeline(archive.tip), archive.rows | archive.unreadable
     given_up = any(row.abandoned and row not in present and row.offset >= archive.floor for row in history)
     lost = archive.unreadable | archive.unsent
-    return View(history, present, archive.rows, lost, given_up or causes.has_hole(history, present), False)
+    return View(history, present, archive.rows, lost, given_up or causes.has_hole(history, present), False, archive.gone)
 
 
 def audit_rows(world: World, log: Log) -> None:

@@ -232,6 +232,7 @@ class ArchiveFiles(Files):
         disowned = [burned[3] for burned in epoch.get("burned", []) if burned[0] > load(f"{path}/list.json").get("epoch", 0)]
         listed = [entry for entry in listed if all(entry[1] < start for start in disowned)]
         deleted = set().union(*(deleted_rows(self.stream, *entry[:2]) for entry in listed))
+        self.gone = [(entry[0], entry[1]) for entry in listed]
         self.absent = {row for row in deleted - self.rows if row.offset >= self.floor}  # deleted, and still listed
         self.unreadable = self.broken | self.absent
         # The owner lists the rows that it could not upload, with a size of 0.
