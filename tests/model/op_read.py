@@ -194,7 +194,8 @@ def consume_skipping(world: World, log: Log) -> None:
     if not (rows := readable(world, log)) or not world.shell.supports("sc-catchup", "--exec-skip"):
         return
     poison = world.pick(rows)
-    script = f'rows=$(cat); case $rows in *{row_id(poison.line)}*) exit 1;; esac; echo "$rows"'
+    # The operator may have copied a message into the log twice, so only its offset identifies a row.
+    script = f'rows=$(cat); case $rows in *"[{poison.offset},"*) exit 1;; esac; echo "$rows"'
     command = f"sc-catchup {log.path} --exec '{script}' --exec-rows 100 --exec-skip skipped"
     world.shell.sh("rm -f skipped")
     world.shell.note(command)
