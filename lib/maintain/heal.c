@@ -96,6 +96,14 @@ static bool was_given_up(struct sc_log *log, uint64_t offset, uint64_t *next)
 	return found;
 }
 
+/* Rows of a hole that have proved to have a copy stay unaccepted, so that damage to that copy is reported. */
+static int accept_hole(struct sc_damage *damage, uint64_t first, uint64_t next, struct sc_err *err)
+{
+	if (sc_damage_tolerates(damage, SC_RETAIN_LOCAL, first, next))
+		return 0;
+	return sc_ranges_add(&damage->accepted, first, next, err);
+}
+
 /*
  * The file at OFFSET, which ends before *END, is damaged as WHY says. 1 if it was repaired. It lowers
  * *END if the rest has to be examined separately.
@@ -129,7 +137,7 @@ static int repair(struct sc_round *r, uint64_t offset, uint64_t *end, const stru
 	/* If the archive lacks given-up rows too, only scrubbing retries. */
 	if (was_given_up(r->target->log, first, end))
 		return rc == SC_E_DATA && !r->archive_err.code
-			       ? sc_ranges_add(&damage->accepted, first, *end, err)
+			       ? accept_hole(damage, first, *end, err)
 			       : 0;
 	if (sc_damage_tolerates(damage, SC_RETAIN_LOCAL, first, next))
 		return 0;

@@ -232,6 +232,23 @@ expires_piece() {
 
 @test "a piece expires in a run that accepts losses" { expires_piece --accept-loss; }
 
+@test "damage to the only copy of rows between accepted ones is reported" {
+	three
+	add 3001 4000
+	sc-seal t --compact --archive A
+	add 4001 5000
+	flip "$(segment t 1)" -20 # its footer, so that the whole file becomes a hole
+	flip "$(segment A/t 1)"
+	flip "$(segment A/t 2001)"
+	run -65 sc-seal t --archive A --scrub 0
+	sc-seal t --accept-loss
+	sc-seal t --archive A --scrub 0
+	flip "$(segment A/t 1001)"
+	run -65 sc-seal t --archive A --scrub 0
+	run -2 sc-log check t
+	[[ $output == *'1001 to 2000'* ]]
+}
+
 @test "rows that were dropped unarchived stay a hole" {
 	add 1 100
 	seq 101 200 | sc-log append -q t
