@@ -202,6 +202,9 @@ static int adopt_acceptance(struct sc_archive *archive, struct sc_archive_item i
 
 	if (!sc_ranges_overlap(accepted, item.first, item.last + 1))
 		return 0;
+	/* A local file is given up whole, but this object has proved intact since, so its damage is new. */
+	if (sc_ranges_reach(&damage->rest[SC_RETAIN_LOCAL], item.first) > item.last)
+		return 0;
 	rc = sc_ranges_add_all(&settled, accepted, err);
 	if (rc == 0)
 		rc = sc_hidden_verify(archive, item, &settled, err);

@@ -232,7 +232,8 @@ expires_piece() {
 
 @test "a piece expires in a run that accepts losses" { expires_piece --accept-loss; }
 
-@test "damage to the only copy of rows between accepted ones is reported" {
+# reports_later_damage OPTION...: rows between accepted ones have a copy, which is damaged after a run with these options.
+reports_later_damage() {
 	three
 	add 3001 4000
 	sc-seal t --compact --archive A
@@ -243,11 +244,18 @@ expires_piece() {
 	run -65 sc-seal t --archive A --scrub 0
 	sc-seal t --accept-loss
 	sc-seal t --archive A --scrub 0
+	sc-seal t --archive A "$@"
 	flip "$(segment A/t 1001)"
 	run -65 sc-seal t --archive A --scrub 0
 	run -2 sc-log check t
 	[[ $output == *'1001 to 2000'* ]]
+	sc-seal t --accept-loss
+	sc-log check t
 }
+
+@test "damage to the only copy of rows between accepted ones is reported" { reports_later_damage --scrub 0; }
+
+@test "so is that damage after retention has passed the accepted rows" { reports_later_damage --keep-local 1B; }
 
 @test "rows that were dropped unarchived stay a hole" {
 	add 1 100
