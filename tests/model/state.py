@@ -362,7 +362,10 @@ class World:
         stamp = max(now, log.stamp(log.tip) if log.tip else now)
         row = self.rows[line] = Row(line, offset, log.tip, may_reuse, source, stamp, earliest=min(now, self.shell.true_time))
         added_again = sum(row_id(other) == row_id(line) for other in self.rows) > 2  # on advice, from a second backup
-        if any(row_id(earlier.line) == row_id(line) and not earlier.abandoned for earlier in log.history) and not added_again:
+        twins = {earlier for earlier in log.history if row_id(earlier.line) == row_id(line) and not earlier.abandoned}
+        if twins and log.archive:  # a restore advises adding a backup's copies of rows that the archive has lost
+            twins -= self.archive(log.archive).unreadable - self.local(log).rows
+        if twins and not added_again:
             self.fault("repeated", f"{log.path} stored {line}, and has that message already")
         rivals = self.assigned.setdefault((log.stream, offset), [])
         if not row.may_reuse and not all(rival.may_reuse for rival in rivals):
