@@ -19,7 +19,7 @@ def contents(path: str) -> set[tuple[str, bytes]]:
     floor = files.LogFiles(path, {}).floor
     trimmed = {file for file in Path(path).glob("sealed/*.ndjson.zst") if int(re.findall(r"\d+", file.name)[1]) < floor}
     kept = set(Path(path).rglob("*")) - trimmed
-    return {(str(file), file.read_bytes()) for file in kept if file.is_file() and file.stem != "index"}
+    return {(str(file), file.read_bytes()) for file in kept if file.is_file() and not file.name.startswith("index.")}
 
 
 def names_leftover(result: Result, row: Row) -> bool:

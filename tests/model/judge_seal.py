@@ -204,9 +204,17 @@ class Seal(Deleting, commands=("sc-seal",)):
     def owners(self) -> set[str | None]:
         return {self.world.local(peer).owner for peer in self.world.peers(self.log)}
 
+    def resumes_move(self) -> bool:
+        """A move has copied the recorded archive with its owner, and failed before it took the copy over."""
+        is_elsewhere = self.command.has("--move-archive") and self.path != self.log.archive
+        return is_elsewhere and self.archive.owner == self.world.archive(self.log.archive).owner != self.local.owner
+
     def expect_empty_location(self) -> None:
         if self.archive.stream:
             self.causes.add("archive_other")
+            if self.resumes_move():
+                self.found.binding.discard("taken_over")
+                self.found.possible.add("taken_over")
             return
         self.found.discard(self.found.all)
         if self.command.has("--move-archive"):
