@@ -375,15 +375,19 @@ hide_fork() {
 	[[ $output != *warning* && $(count) == 200 ]]
 }
 
+kill_archive_start() { # N: archives a new copy of the log "base", and kills sc-seal at its Nth sync
+	rm -rf t ar
+	mkdir ar
+	cp -a base t
+	run env SC_FAIL="sync:$1:0:$PWD:$PWD/fired" LD_PRELOAD="$SC_BUILD/fault/fail.so" \
+		ASAN_OPTIONS="${ASAN_OPTIONS:+$ASAN_OPTIONS:}verify_asan_link_order=0" sc-seal t --archive ar
+}
+
 @test "a trimmed log stays readable wherever the start of its archive is killed" {
 	seq 6 | sc-log append -q --create base
 	sc-log trim base --before 4
 	for ((n = 1; ; n++)); do
-		rm -rf t ar
-		mkdir ar
-		cp -a base t
-		run env SC_FAIL="sync:$n:0:$PWD:$PWD/fired" LD_PRELOAD="$SC_BUILD/fault/fail.so" \
-			ASAN_OPTIONS="${ASAN_OPTIONS:+$ASAN_OPTIONS:}verify_asan_link_order=0" sc-seal t --archive ar
+		kill_archive_start "$n"
 		((status == 137)) || break
 		[[ $(sc-catchup t --payload) == "$(seq 4 6)" ]]
 		sc-seal t --archive ar --force
@@ -400,11 +404,7 @@ hide_fork() {
 	rm base/sealed/*1-*3.ndjson.zst
 	run -1 sc-log reindex base
 	for ((n = 1; ; n++)); do
-		rm -rf t ar
-		mkdir ar
-		cp -a base t
-		run env SC_FAIL="sync:$n:0:$PWD:$PWD/fired" LD_PRELOAD="$SC_BUILD/fault/fail.so" \
-			ASAN_OPTIONS="${ASAN_OPTIONS:+$ASAN_OPTIONS:}verify_asan_link_order=0" sc-seal t --archive ar
+		kill_archive_start "$n"
 		((status == 137)) || break
 		run -65 --separate-stderr sc-catchup t --json
 		[[ $(jq -c '[.first, .last]' <<<"${stderr_lines[-1]}") == '[1,3]' ]]
