@@ -290,7 +290,7 @@ put_back_archive() { # OPTION...: of a's sc-seal
 	mv older archive
 	refused 65 'it lacks offsets 6 to 9' sc-seal --archive archive b/t
 	run -2 sc-log check b/t
-	[[ $output == *'it lacks offsets 6 to 9'*"run sc-seal on the archive's owner"* ]]
+	[[ $output == *'it lacks offsets 6 to 9'*"run sc-seal with --archive on the archive's owner"* ]]
 	seal b --accept-loss
 	run -65 seal b
 }
@@ -307,6 +307,9 @@ put_back_archive() { # OPTION...: of a's sc-seal
 	seal a --accept-loss
 	update a
 	update b
+	sc-seal b/t --scrub 0
+	run -0 sc-log check b/t
+	[[ $output == *'except the losses'* ]]
 	seal b
 }
 
