@@ -97,10 +97,13 @@ static bool was_given_up(struct sc_log *log, uint64_t offset, uint64_t *next)
 }
 
 /* Rows of a hole that have proved to have a copy stay unaccepted, so that damage to that copy is reported. */
-static int accept_hole(struct sc_damage *damage, uint64_t first, uint64_t next, struct sc_err *err)
+static int accept_hole(struct sc_round *r, uint64_t first, uint64_t next, struct sc_err *err)
 {
+	struct sc_damage *damage = &r->target->damage;
+
 	if (sc_damage_tolerates(damage, SC_RETAIN_LOCAL, first, next))
 		return 0;
+	r->gave_up_file = true;
 	return sc_ranges_add(&damage->accepted, first, next, err);
 }
 
@@ -136,9 +139,8 @@ static int repair(struct sc_round *r, uint64_t offset, uint64_t *end, const stru
 		return 0;
 	/* If the archive lacks given-up rows too, only scrubbing retries. */
 	if (was_given_up(r->target->log, first, end))
-		return rc == SC_E_DATA && !r->archive_err.code
-			       ? accept_hole(damage, first, *end, err)
-			       : 0;
+		return rc == SC_E_DATA && !r->archive_err.code ? accept_hole(r, first, *end, err)
+							       : 0;
 	if (sc_damage_tolerates(damage, SC_RETAIN_LOCAL, first, next))
 		return 0;
 	if (sc_ranges_add(&damage->found[SC_RETAIN_LOCAL], first, next, err) < 0)
@@ -375,6 +377,7 @@ static int accept_local(struct sc_round *r, struct sc_err *err)
 
 	if (!r->target->damage.found[SC_RETAIN_LOCAL].count || r->archive_err.code)
 		return 0;
+	r->gave_up_file = true;
 	rc = sc_log_reindex(r->target->path, err); /* so that sealing and retention pass them */
 	if (rc >= 0)
 		rc = accept(r, SC_RETAIN_LOCAL, err);
@@ -410,6 +413,20 @@ static bool is_free(const struct sc_archive *archive)
 	return sc_store_is_directory(state.url);
 }
 
+/* A local file is given up whole. Its rows that have an intact object must not stay accepted. */
+static int find_copies(struct sc_round *r, struct sc_archive *archive, struct sc_err *err)
+{
+	struct sc_damage *damage = &r->target->damage;
+	const struct sc_offsets *rows;
+	uint64_t at = 0, bytes;
+	int rc = 0;
+
+	while (rc == 0 && (rows = sc_ranges_find(&damage->accepted, at)) &&
+	       sc_round_progress(r, 0, 0))
+		rc = sc_archive_verify_at(archive, MAX(at, rows->first), damage, &at, &bytes, err);
+	return rc;
+}
+
 int sc_heal_scrub_archive(struct sc_round *r, struct sc_archive *archive,
 			  const struct sc_archive_options *options, struct sc_err *err)
 {
@@ -427,6 +444,8 @@ int sc_heal_scrub_archive(struct sc_round *r, struct sc_archive *archive,
 		rc = sc_archive_doubt(archive, &r->target->damage.found[SC_RETAIN_ARCHIVE], err);
 	if (rc == 0 && r->o->scrub_ms != 0)
 		rc = sc_archive_verify_suspects(archive, options, err);
+	if (rc == 0 && r->o->scrub_ms != 0 && r->gave_up_file)
+		rc = find_copies(r, archive, err);
 	if (rc == 0 && scrubs)
 		rc = scrub_tier(r, archive, state.next_offset,
 				state.file_bytes + state.shipped_bytes, err);
@@ -544,9 +563,9 @@ static void describe(struct sc_round *r, int tier, struct sc_offsets rows)
 	if (tier == SC_RETAIN_ARCHIVE && r->shared)
 		sc_err_next(err,
 			    "run sc-seal --scrub 0 on the archive's owner, on %s; if only this "
-			    "copy has "
-			    "the rows, run sc-seal here with --archive and --take-over",
-			    r->view.host);
+			    "copy has the rows, run sc-seal here with --archive and --take-over; "
+			    "if the owner has accepted their loss, run: sc-seal %s --accept-loss",
+			    r->view.host, SC_WORD(r->target->path));
 	else
 		sc_err_next(err,
 			    "%sput back an intact file, or give its unreadable "

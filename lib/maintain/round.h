@@ -128,6 +128,7 @@ struct sc_round {
 	struct { char url[1024], host[80]; } view;
 	struct sc_ranges confirmed; /* the due rows that have a verified copy there, or have expired there */
 	bool doubts;              /* the files with recorded damage are verified again */
+	bool gave_up_file;        /* the loss of a local file was accepted in this round */
 	struct sc_ranges suspects; /* offsets of local files that are to be verified */
 	struct sc_err unrepaired;  /* names the first local file that no copy could repair; code 0: none */
 	struct sc_offsets scrubbed[SC_RETAIN_TIERS];

@@ -232,8 +232,7 @@ expires_piece() {
 
 @test "a piece expires in a run that accepts losses" { expires_piece --accept-loss; }
 
-# reports_later_damage OPTION...: rows between accepted ones have a copy, which is damaged after a run with these options.
-reports_later_damage() {
+accept_around_copy() { # rows 1001 to 2000 have an archived copy, and their neighbours in the same local file have none
 	three
 	add 3001 4000
 	sc-seal t --compact --archive A
@@ -243,8 +242,9 @@ reports_later_damage() {
 	flip "$(segment A/t 2001)"
 	run -65 sc-seal t --archive A --scrub 0
 	sc-seal t --accept-loss
-	sc-seal t --archive A --scrub 0
-	sc-seal t --archive A "$@"
+}
+
+reports_later_damage() {
 	flip "$(segment A/t 1001)"
 	run -65 sc-seal t --archive A --scrub 0
 	run -2 sc-log check t
@@ -253,9 +253,31 @@ reports_later_damage() {
 	sc-log check t
 }
 
-@test "damage to the only copy of rows between accepted ones is reported" { reports_later_damage --scrub 0; }
+@test "damage to the only copy of rows between accepted ones is reported" {
+	accept_around_copy
+	reports_later_damage
+}
 
-@test "so is that damage after retention has passed the accepted rows" { reports_later_damage --keep-local 1B; }
+@test "so is that damage after a full scrub" {
+	accept_around_copy
+	sc-seal t --archive A --scrub 0
+	sc-seal t --archive A --scrub 0
+	reports_later_damage
+}
+
+@test "so is that damage after retention has passed the accepted rows" {
+	accept_around_copy
+	sc-seal t --archive A --keep-local 1B
+	reports_later_damage
+}
+
+@test "so is that damage in a restored log" {
+	accept_around_copy
+	rm -r t
+	sc-log restore t --archive A --partial
+	sc-seal t --archive A
+	reports_later_damage
+}
 
 @test "rows that were dropped unarchived stay a hole" {
 	add 1 100

@@ -208,3 +208,27 @@ begins_after_damage() { # OPTION...
 	sc-seal t --archive A --scrub 0
 	sc-log read t --payload | cmp - <(seq 3000 && seq 3)
 }
+
+@test "a follower accepts new damage within an accepted hole as its error advises" {
+	[[ -f ${SC_SLATEDB:-} ]] || skip "SlateDB is missing; run make slatedb"
+	mkdir bucket
+	store=file://$PWD/bucket
+	for first in 1 1001 2001 3001 4001; do
+		seq "$first" $((first + 999)) | sc-log append -q --create --store "$store" t
+		sc-log replicate --once --store "$store" b/t
+		sc-seal t --force --archive A --keep-local 1B
+		((first < 3001)) || sc-seal b/t --force --archive A # so its first segment spans four objects
+	done
+	flip "$(segment b/t 1)" -20
+	flip "$(segment A/t 1)"
+	flip "$(segment A/t 2001)"
+	sc-seal t --scrub 0 --accept-loss
+	sc-seal b/t --scrub 0 --accept-loss
+	flip "$(segment A/t 1001)"
+	sc-seal t --scrub 0 --accept-loss
+	run -65 sc-seal b/t --scrub 0
+	[[ $output == *'if the owner has accepted their loss, run: sc-seal b/t --accept-loss'* ]]
+	sc-seal b/t --accept-loss
+	sc-seal b/t --scrub 0
+	sc-log check b/t
+}

@@ -340,7 +340,7 @@ static int inherit_damage(struct sc_restore *r, struct sc_err *err)
 		if (is_new || (was_found && !is_intact(r, item)))
 			rc = sc_ranges_add(&damage.found[SC_RETAIN_ARCHIVE], item->first,
 					   item->last + 1, err);
-		else if (was_accepted)
+		else if (was_accepted && !is_intact(r, item))
 			rc = sc_ranges_add(&damage.accepted, item->first, item->last + 1, err);
 	}
 	if (rc == 0)
