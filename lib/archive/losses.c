@@ -20,9 +20,24 @@ static int set_all(struct sc_losses *losses, const struct sc_ranges *rows, enum 
 	return rc;
 }
 
-/* Sets the rows of the missing and damaged files. */
-static int set_damage(struct sc_log *log, const struct sc_damage *damage, struct sc_losses *losses,
-		      struct sc_err *err)
+/* Sets the rows of HOLE, except for those in COPIED. */
+static int set_hole(const struct sc_hole *hole, const struct sc_ranges *copied,
+		    struct sc_losses *losses, struct sc_err *err)
+{
+	struct sc_ranges rows = { .items = NULL };
+	int rc = sc_ranges_add(&rows, hole->first, hole->next, err);
+
+	for (size_t i = 0; rc == 0 && copied && i < copied->count; i++)
+		rc = sc_ranges_remove(&rows, copied->items[i].first, copied->items[i].next, err);
+	if (rc == 0)
+		rc = set_all(losses, &rows, hole->accepted ? SC_LOSS_ACCEPTED : SC_LOSS_FOUND, err);
+	sc_ranges_done(&rows);
+	return rc;
+}
+
+/* Sets the rows of the missing and damaged files. COPIED is NULL, or the rows of holes to leave out. */
+static int set_damage(struct sc_log *log, const struct sc_damage *damage,
+		      const struct sc_ranges *copied, struct sc_losses *losses, struct sc_err *err)
 {
 	const struct sc_ranges *archived = &damage->found[SC_RETAIN_ARCHIVE];
 	struct sc_log_state state;
@@ -42,8 +57,7 @@ static int set_damage(struct sc_log *log, const struct sc_damage *damage, struct
 	if (rc == 0)
 		rc = sc_hole_list(log, &holes, &count, err);
 	for (size_t i = 0; rc == 0 && i < count; i++)
-		rc = sc_losses_set(losses, (struct sc_offsets){ holes[i].first, holes[i].next },
-				   holes[i].accepted ? SC_LOSS_ACCEPTED : SC_LOSS_FOUND, err);
+		rc = set_hole(&holes[i], copied, losses, err);
 	free(holes);
 	if (rc == 0)
 		rc = set_all(losses, &damage->found[SC_RETAIN_LOCAL], SC_LOSS_FOUND, err);
@@ -62,7 +76,7 @@ int sc_archive_losses_list(struct sc_log *log, struct sc_losses *losses, struct 
 	if (rc == 0)
 		rc = sc_damage_read(log, &damage, err);
 	if (rc == 0)
-		rc = set_damage(log, &damage, losses, err);
+		rc = set_damage(log, &damage, NULL, losses, err);
 	if (rc == 0)
 		rc = sc_archive_record_read(log, &record, err);
 	if (rc == 0)
@@ -135,7 +149,8 @@ int sc_archive_losses_update(struct sc_log *log, const struct sc_damage *damage,
 	struct sc_losses now = { .latest_us = 0 };
 	struct sc_offsets rows = { 0, 0 };
 	enum sc_loss_state state;
-	int rc = set_damage(log, damage, &now, err);
+	/* The record is archived, so it must not give up rows that the archive has. */
+	int rc = set_damage(log, damage, &damage->rest[SC_RETAIN_LOCAL], &now, err);
 
 	if (rc == 0)
 		rc = revisit_log(log, &now, err);
@@ -202,15 +217,26 @@ static int adopt_acceptance(struct sc_archive *archive, struct sc_archive_item i
 
 	if (!sc_ranges_overlap(accepted, item.first, item.last + 1))
 		return 0;
-	/* A local file is given up whole, but this object has proved intact since, so its damage is new. */
-	if (sc_ranges_reach(&damage->rest[SC_RETAIN_LOCAL], item.first) > item.last)
-		return 0;
 	rc = sc_ranges_add_all(&settled, accepted, err);
 	if (rc == 0)
 		rc = sc_hidden_verify(archive, item, &settled, err);
 	if (rc == 0 && sc_ranges_reach(&settled, item.first) > item.last)
 		rc = sc_ranges_add(&damage->accepted, item.first, item.last + 1, err);
 	sc_ranges_done(&settled);
+	return rc;
+}
+
+/* Removes the rows that the log's own files decide: all from FLOOR on, except for the COPIED rows of its holes. */
+static int omit_local(struct sc_ranges *rows, uint64_t floor, const struct sc_ranges *copied,
+		      struct sc_err *err)
+{
+	const struct sc_offsets *copy;
+	int rc = 0;
+
+	for (; rc == 0 && (copy = sc_ranges_find(copied, floor)); floor = copy->next)
+		if (floor < copy->first)
+			rc = sc_ranges_remove(rows, floor, copy->first, err);
+	sc_ranges_clip(rows, 0, floor);
 	return rc;
 }
 
@@ -223,9 +249,9 @@ int sc_archive_losses_revisit(struct sc_archive *archive, struct sc_damage *dama
 	enum sc_loss_state state;
 	int rc = sc_losses_read(archive->log, &recorded, err);
 
-	for (state = 0; state < SC_LOSS_STATES; state++) /* the log's own files decide the rest */
-		sc_ranges_clip(&recorded.rows[state], 0,
-			       sc_settings_of(archive->log)->floor.offset);
+	for (state = 0; rc == 0 && state < SC_LOSS_STATES; state++)
+		rc = omit_local(&recorded.rows[state], sc_settings_of(archive->log)->floor.offset,
+				&damage->rest[SC_RETAIN_LOCAL], err);
 	while (rc == 0 && sc_losses_next(&recorded, rows.next, &rows, &state)) {
 		if (!sc_archive_object_at(archive, rows.first, &item) || item.first >= rows.next)
 			continue;

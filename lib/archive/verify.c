@@ -117,10 +117,9 @@ static int note_intact(struct sc_archive *archive, struct sc_archive_item item,
 	return sc_damage_note_intact(damage, SC_RETAIN_ARCHIVE, item.first, item.last + 1, err);
 }
 
-/* As sc_archive_verify_at, but only if the object begins below END. */
-static int verify_below(struct sc_archive *archive, uint64_t offset, uint64_t end,
-			struct sc_damage *damage, uint64_t *ret_next, uint64_t *ret_bytes,
-			struct sc_err *err)
+int sc_archive_verify_at(struct sc_archive *archive, uint64_t offset, uint64_t end,
+			 struct sc_damage *damage, uint64_t *ret_next, uint64_t *ret_bytes,
+			 struct sc_err *err)
 {
 	struct sc_archive_item item;
 	int rc = sc_archive_widen(archive, offset, err);
@@ -139,12 +138,6 @@ static int verify_below(struct sc_archive *archive, uint64_t offset, uint64_t en
 	if (rc == SC_E_NOLOG || (rc < 0 && sc_err_has_cause(err, SC_CAUSE_OFFLINE)))
 		rc = 0;
 	return rc;
-}
-
-int sc_archive_verify_at(struct sc_archive *archive, uint64_t offset, struct sc_damage *damage,
-			 uint64_t *ret_next, uint64_t *ret_bytes, struct sc_err *err)
-{
-	return verify_below(archive, offset, UINT64_MAX, damage, ret_next, ret_bytes, err);
 }
 
 int sc_archive_relist(struct sc_archive *archive, struct sc_err *err)
@@ -187,8 +180,8 @@ int sc_archive_verify_suspects(struct sc_archive *archive, const struct sc_archi
 
 	archive->suspects = (struct sc_ranges){ .items = NULL };
 	for (const struct sc_offsets *range; rc == 0 && (range = sc_ranges_find(&suspects, at));) {
-		rc = verify_below(archive, MAX(at, range->first), range->next, NULL, &at, &bytes,
-				  err);
+		rc = sc_archive_verify_at(archive, MAX(at, range->first), range->next, NULL, &at,
+					  &bytes, err);
 		at = MIN(at, range->next);
 		if (rc == 0 && options->progress && !options->progress(options->arg, 0, 0))
 			rc = sc_err_set(err, SC_E_TIMEOUT, "cannot verify", "stopped on request");

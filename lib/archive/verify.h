@@ -15,9 +15,11 @@
 #include "log/seal/damage.h"
 #include "log/seal/repair.h"
 
-/* Reads the object with the first row at or above OFFSET, unless it is offline. *RET_NEXT is the
- * offset after it, or UINT64_MAX if there is none. If it is intact, DAMAGE no longer accepts its loss. */
-int sc_archive_verify_at(struct sc_archive *archive, uint64_t offset, struct sc_damage *damage,
+/*
+ * Reads the first object with a row from OFFSET to before END, unless it is offline. *RET_NEXT is the offset
+ * after it, or UINT64_MAX if there is none. If it is intact, DAMAGE no longer accepts its loss.
+ */
+int sc_archive_verify_at(struct sc_archive *archive, uint64_t offset, uint64_t end, struct sc_damage *damage,
 			 uint64_t *ret_next, uint64_t *ret_bytes, struct sc_err *err);
 /* Forgets the damage that the handle has found, and makes the objects at these offsets suspect. */
 int sc_archive_doubt(struct sc_archive *archive, const struct sc_ranges *offsets,

@@ -289,8 +289,8 @@ static int scrub_tier(struct sc_round *r, struct sc_archive *archive, uint64_t n
 	sc_scrub_begin(&scrub);
 	while (rc >= 0 && (!scrub.period_us || sc_mono_us() - begun_us < budget_us(r, &scrub)) &&
 	       sc_round_progress(r, done, scrub.bytes) && (at = sc_scrub_due(&scrub))) {
-		rc = archive ? sc_archive_verify_at(archive, at, &r->target->damage, &next, &bytes,
-						    err)
+		rc = archive ? sc_archive_verify_at(archive, at, UINT64_MAX, &r->target->damage,
+						    &next, &bytes, err)
 			     : heal_file(r, at, &next, &bytes, err);
 		if (rc < 0)
 			break;
@@ -417,13 +417,18 @@ static bool is_free(const struct sc_archive *archive)
 static int find_copies(struct sc_round *r, struct sc_archive *archive, struct sc_err *err)
 {
 	struct sc_damage *damage = &r->target->damage;
+	uint64_t at = sc_settings_of(r->target->log)->floor.offset, bytes;
 	const struct sc_offsets *rows;
-	uint64_t at = 0, bytes;
 	int rc = 0;
 
 	while (rc == 0 && (rows = sc_ranges_find(&damage->accepted, at)) &&
-	       sc_round_progress(r, 0, 0))
-		rc = sc_archive_verify_at(archive, MAX(at, rows->first), damage, &at, &bytes, err);
+	       sc_round_progress(r, 0, 0)) {
+		const uint64_t end = rows->next; /* an intact object changes the set */
+
+		rc = sc_archive_verify_at(archive, MAX(at, rows->first), end, damage, &at, &bytes,
+					  err);
+		at = MIN(at, end);
+	}
 	return rc;
 }
 

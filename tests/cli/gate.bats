@@ -275,8 +275,18 @@ reports_later_damage() {
 	accept_around_copy
 	rm -r t
 	sc-log restore t --archive A --partial
-	sc-seal t --archive A
 	reports_later_damage
+}
+
+@test "accepting the loss of a file accepts no unreported damage after it" {
+	three
+	rm "$(segment A/t 1)" "$(segment t 1)"
+	run -65 sc-seal t --scrub 0
+	flip "$(segment t 1001)"
+	flip "$(segment A/t 1001)"
+	sc-seal t --accept-loss --scrub none
+	run -65 sc-seal t --scrub 0
+	[[ $output == *'1001-'*'2000.ndjson.zst'* ]]
 }
 
 @test "rows that were dropped unarchived stay a hole" {
