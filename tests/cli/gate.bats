@@ -271,6 +271,12 @@ reports_later_damage() {
 	reports_later_damage
 }
 
+@test "so is that damage if an earlier release recorded the whole file as given up" {
+	accept_around_copy
+	echo '{"kind":"loss","began":"2026-12-31T11:29:31.264612Z","ended":"2026-12-31T11:29:31.264612Z","next_offset":3001,"key":{"first":1,"last":3000,"state":"accepted"},"reason":"rows at offsets 1 to 3000 were given up","check":"3db7dd18"}' >t/outages.jsonl
+	reports_later_damage
+}
+
 @test "so is that damage in a restored log" {
 	accept_around_copy
 	rm -r t
