@@ -16,7 +16,7 @@
 #define USE_RECORDED "use the recorded archive; otherwise"
 #define ASK_OWNER \
 	"use the complete archive, or run sc-seal with --archive on the archive's owner; " \
-	"after it has accepted a loss, use sc-log replicate --once there and then here, " \
+	"if that accepts a loss, then use sc-log replicate --once there and then here, " \
 	"and sc-seal --scrub 0 here; if both are lost"
 #define IF_GONE "; if that was a test or no longer exists"
 #define ATTEMPTS 3 /* the owner may replace an object that is being compared */

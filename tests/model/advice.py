@@ -215,7 +215,7 @@ def complete(r: Refusal, name: str, text: str) -> str | None:
 def commands_in(r: Refusal, text: str) -> str | None:
     if whole := re.search(r": ((?:sc-seal|sc-log|mv) .*)", text):
         return whole[1]
-    if named := re.search(r"\b(sc-seal|sc-log [a-z]+)(.*)", text):
+    if named := re.search(r"\b(sc-seal|sc-log [a-z]+)(.*?)(?:, and sc-|$)", text):
         return complete(r, named[1], named[2]) if r.log or named[1] in ("sc-log restore", "sc-log replicate") else None
     added = re.search(r"\b(?:add|with) (--.*)", text)
     return with_options(r, options_in(added[1]) + " --archive DIR" * ("another --archive" in text)) if added else None
