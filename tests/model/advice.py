@@ -367,9 +367,19 @@ def take(r: Refusal, way: Way, tried: set[str]) -> Refusal | None:
         return None  # the log is gone, or is no longer a replica
     result = perform(world, command)
     remaining = Refusal(world, command, result) if result.refused else None
-    if remaining and remaining.kind == r.kind and way.certain and not stopped and not has_learnt_of_loss(remaining, r):
+    if remaining and has_met_later_damage(remaining, r):
+        tried.discard(way.text)
+    elif remaining and remaining.kind == r.kind and way.certain and not stopped and not has_learnt_of_loss(remaining, r):
         world.fault("advice", f"{r.command} advised '{way.text}', and is refused again with {result}")
     return remaining
+
+
+def has_met_later_damage(second: Refusal, first: Refusal) -> bool:
+    """A trim stops at the first object that it cannot read. Once that is repaired, the advice applies to the next."""
+    offset, repaired = second.result.error.get("first", 0), first.result.error.get("last")
+    if second.command.name != "sc-log trim" or not second.archive or not repaired or offset <= repaired:
+        return False
+    return any(row.offset == offset for row in second.world.archive(second.archive).unreadable)
 
 
 def has_learnt_of_loss(second: Refusal, first: Refusal) -> bool:
