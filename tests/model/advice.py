@@ -430,6 +430,8 @@ def is_unrelated(second: Refusal, first: Refusal) -> bool:
         return True
     if why == "diverged" and "--move-archive" in added and first.archive and os.path.dirname(first.archive) != first.places[0]:
         return True  # the refused command did not look at the recorded archive, which is the source of a move
+    if why == "diverged" and "--move-archive" in added and first.command.has("--drop-unarchived"):
+        return second.kind != first.kind  # the refused command deleted the rows at the fork after it had chosen its advice
     if second.command.name == "sc-seal" and why in ("outdated_limits", "unarchived"):
         return second.kind != first.kind  # it has done what was advised, and only the retention after that is refused
     if "follow its advice" in first.result.error.get("next", "") or was_reported_beside(second, first):

@@ -10,7 +10,7 @@ from files import AGES, SIZES, ArchiveFiles
 from judges import Judge
 from repairs import Repairs
 from shell import Result
-from state import HOUR, Row, spans
+from state import HOUR, Row, spans, timeline
 
 SEAL_AGE = 300  # the default of --age
 ADOPTING = ("--take-over", "--new-archive", "--move-archive")  # these give a backup an archive of its own
@@ -209,6 +209,11 @@ class Seal(Deleting, commands=("sc-seal",)):
         is_elsewhere = self.command.has("--move-archive") and self.path != self.log.archive
         return is_elsewhere and self.archive.owner == self.world.archive(self.log.archive).owner != self.local.owner
 
+    def has_deleted_past_fork(self) -> bool:
+        """The log then no longer has its first own row, so a move cannot tell where the common history ends."""
+        shared = set(timeline(self.world.archive(self.log.archive).tip))
+        return any(row.offset < self.local.floor and row not in shared for row in self.log.history)
+
     def expect_empty_location(self) -> None:
         if self.archive.stream:
             self.causes.add("archive_other")
@@ -222,6 +227,7 @@ class Seal(Deleting, commands=("sc-seal",)):
             self.causes.add("damaged", self.world.archive(self.log.archive).broken - self.local.rows)  # a move verifies
             ahead = {"ahead"} if self.log.store else set()
             self.causes.possible |= old & (LACKING | {"archive_missing", "archive_other"} | ahead)
+            self.causes.add("diverged", "diverged" in old and self.has_deleted_past_fork())
             # A segment is copied whole, so not if it also has the rows of the log that took the archive over.
             own, segments = set(self.log.history), self.world.archive(self.log.archive).segments.values()
             self.causes.add("archive_older", any(rows - own and rows & own - self.local.rows for rows in segments))
