@@ -222,11 +222,13 @@ def commands_in(r: Refusal, text: str) -> str | None:
 
 
 def applies(r: Refusal, sentence: str) -> bool:
-    """Where sc reports that it cannot compare a log with an archive, it asks whether they have the same history."""
+    """The conditions that only the operator can judge, such as whether a log and an archive have the same history."""
     if "no common row can be compared" in sentence:
         return "diverged" in archive_causes(r)
     if "both have the same history" in sentence:
         return "diverged" not in archive_causes(r)
+    if "the owner has accepted their loss" in sentence:
+        return any(row.offset == r.result.error["last"] for row in r.log.archiving.accepted)
     return True
 
 
