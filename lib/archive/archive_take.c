@@ -23,6 +23,7 @@
 #include "base/file.h"
 #include "archive/archive_internal.h"
 #include "archive/gate.h"
+#include "archive/losses.h"
 #include "log/hole.h"
 
 #define TRIED "cannot take over"
@@ -468,6 +469,9 @@ int sc_archive_seize(struct sc_log *log, const char *url, const struct sc_store_
 		warn_of_later_start(archive);
 	if (rc == 0 && !s->dry)
 		rc = sc_store_check_conditions(sc_archive_writable(archive), archive->prefix, err);
+	/* After the take-over, only a gap that follows a segment would still show these rows as lost. */
+	if (rc == 0 && !s->dry && s->accept_loss && !archive->count)
+		rc = sc_archive_losses_record(archive, SC_LOSS_ACCEPTED, err);
 	if (rc == 0 && !s->dry && !archive->epoch.epoch) {
 		rc = sc_archive_wrest(archive, err); /* nobody ever wrote there */
 		s->epoch = archive->epoch.epoch;

@@ -527,3 +527,24 @@ lose_middle() {
 	run -65 --separate-stderr sc-catchup t --json
 	reported '.first == 4 and .last == 6'
 }
+
+@test "a take-over records the rows that it gives up, even if the older copy of the archive is empty" {
+	sc-log create t
+	sc-seal t --archive A
+	cp -a A older
+	sc-seal t --archive A --take-over
+	add 1 1000
+	add 1001 2000 --keep-rows 1
+	last=$(($(sc-log info t --json | jq .first) - 1))
+	rm -r A
+	mv older A
+	run -65 sc-seal t --archive A --take-over
+	sc-seal t --archive A --take-over --accept-loss
+	lists "1-$last accepted"
+	sc-seal t --archive A --scrub 0
+	lists "1-$last accepted"
+	sc-log check t
+	sc-catchup t --payload | cmp - <(seq 1001 2000)
+	flip A/t/list.json
+	sc-catchup t --payload | cmp - <(seq 1001 2000)
+}
