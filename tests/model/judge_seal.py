@@ -197,9 +197,9 @@ class Seal(Deleting, commands=("sc-seal",)):
         self.command = self.command.copy()
         self.command.options = self.local.limits.over(given)
         may_lag = log.store and (world.counters["schema"] or log.store.limits != self.local.limits or log.store.replaced)
-        self.causes.add("outdated", may_lag or limits.newest(world, log, self.archive).tiers != self.local.limits.tiers)
+        self.causes.add("outdated", may_lag or limits.seem_outdated(world, log, self.archive))
         if self.command.has("--move-archive"):  # the limits move with the history
-            self.causes.add("outdated", limits.newest(world, log, world.archive(log.archive)).tiers != self.local.limits.tiers)
+            self.causes.add("outdated", limits.seem_outdated(world, log, world.archive(log.archive)))
 
     def owners(self) -> set[str | None]:
         return {self.world.local(peer).owner for peer in self.world.peers(self.log)}
