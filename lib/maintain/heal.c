@@ -421,8 +421,8 @@ static int find_copies(struct sc_round *r, struct sc_archive *archive, struct sc
 	const struct sc_offsets *rows;
 	int rc = 0;
 
-	while (rc == 0 && (rows = sc_ranges_find(&damage->accepted, at)) &&
-	       sc_round_progress(r, 0, 0)) {
+	while (rc == 0 && sc_round_progress(r, 0, 0) &&
+	       (rows = sc_ranges_find(&damage->accepted, at))) {
 		const uint64_t end = rows->next; /* an intact object changes the set */
 
 		rc = sc_archive_verify_at(archive, MAX(at, rows->first), end, damage, &at, &bytes,
