@@ -141,6 +141,8 @@ capture() { # OPTION...: of the feed that was started as "feed"
 	later 400
 	add 1
 	wait_for shows 'sc_stream_last_row_age_seconds.* 0'
+	# Both lags jump when the script's report becomes old, and one scrape can fall on both sides of that moment.
+	wait_for shows 'sc_stream_subscriber_lag_rows.* 2001$'
 	keep failing 'sc_consumer_lag_rows.* 2001$'
 	fires ScConsumerLagging ScSubscriberLagging
 }
