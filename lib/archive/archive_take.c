@@ -471,7 +471,8 @@ int sc_archive_seize(struct sc_log *log, const char *url, const struct sc_store_
 		rc = sc_store_check_conditions(sc_archive_writable(archive), archive->prefix, err);
 	/* After the take-over, only a gap that follows a segment would still show these rows as lost. */
 	if (rc == 0 && !s->dry && s->accept_loss && !archive->count)
-		rc = sc_archive_losses_record(archive, SC_LOSS_ACCEPTED, err);
+		rc = sc_archive_losses_record(archive, &(struct sc_ranges){ .items = NULL },
+					      SC_LOSS_ACCEPTED, err);
 	if (rc == 0 && !s->dry && !archive->epoch.epoch) {
 		rc = sc_archive_wrest(archive, err); /* nobody ever wrote there */
 		s->epoch = archive->epoch.epoch;

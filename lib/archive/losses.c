@@ -20,6 +20,20 @@ static int set_all(struct sc_losses *losses, const struct sc_ranges *rows, enum 
 	return rc;
 }
 
+/* Removes the rows that the log's own files decide: all from FLOOR on, except for the COPIED rows of its holes. */
+static int omit_local(struct sc_ranges *rows, uint64_t floor, const struct sc_ranges *copied,
+		      struct sc_err *err)
+{
+	const struct sc_offsets *copy;
+	int rc = 0;
+
+	for (; rc == 0 && (copy = sc_ranges_find(copied, floor)); floor = copy->next)
+		if (floor < copy->first)
+			rc = sc_ranges_remove(rows, floor, copy->first, err);
+	sc_ranges_clip(rows, 0, floor);
+	return rc;
+}
+
 /* Sets the rows of HOLE, except for those in COPIED. */
 static int set_hole(const struct sc_hole *hole, const struct sc_ranges *copied,
 		    struct sc_losses *losses, struct sc_err *err)
@@ -39,21 +53,19 @@ static int set_hole(const struct sc_hole *hole, const struct sc_ranges *copied,
 static int set_damage(struct sc_log *log, const struct sc_damage *damage,
 		      const struct sc_ranges *copied, struct sc_losses *losses, struct sc_err *err)
 {
-	const struct sc_ranges *archived = &damage->found[SC_RETAIN_ARCHIVE];
+	struct sc_ranges archived = { .items = NULL };
 	struct sc_log_state state;
 	struct sc_hole *holes = NULL;
 	size_t count = 0;
 	int rc = sc_log_state(log, &state, err);
 
-	for (size_t i = 0; rc == 0 && i < archived->count; i++) {
-		const struct sc_offsets *object = &archived->items[i];
-
-		if (object->first < state.floor) /* the log has the others */
-			rc = sc_losses_set(losses,
-					   (struct sc_offsets){ object->first,
-								MIN(object->next, state.floor) },
-					   SC_LOSS_FOUND, err);
-	}
+	if (rc == 0)
+		rc = sc_ranges_add_all(&archived, &damage->found[SC_RETAIN_ARCHIVE], err);
+	if (rc == 0)
+		rc = omit_local(&archived, state.floor, &damage->rest[SC_RETAIN_LOCAL], err);
+	if (rc == 0)
+		rc = set_all(losses, &archived, SC_LOSS_FOUND, err);
+	sc_ranges_done(&archived);
 	if (rc == 0)
 		rc = sc_hole_list(log, &holes, &count, err);
 	for (size_t i = 0; rc == 0 && i < count; i++)
@@ -229,20 +241,6 @@ static int adopt_acceptance(struct sc_archive *archive, struct sc_archive_item i
 	return rc;
 }
 
-/* Removes the rows that the log's own files decide: all from FLOOR on, except for the COPIED rows of its holes. */
-static int omit_local(struct sc_ranges *rows, uint64_t floor, const struct sc_ranges *copied,
-		      struct sc_err *err)
-{
-	const struct sc_offsets *copy;
-	int rc = 0;
-
-	for (; rc == 0 && (copy = sc_ranges_find(copied, floor)); floor = copy->next)
-		if (floor < copy->first)
-			rc = sc_ranges_remove(rows, floor, copy->first, err);
-	sc_ranges_clip(rows, 0, floor);
-	return rc;
-}
-
 int sc_archive_losses_revisit(struct sc_archive *archive, struct sc_damage *damage,
 			      struct sc_err *err)
 {
@@ -269,8 +267,8 @@ int sc_archive_losses_revisit(struct sc_archive *archive, struct sc_damage *dama
 	return rc;
 }
 
-int sc_archive_losses_record(struct sc_archive *archive, enum sc_loss_state state,
-			     struct sc_err *err)
+int sc_archive_losses_record(struct sc_archive *archive, const struct sc_ranges *copied,
+			     enum sc_loss_state state, struct sc_err *err)
 {
 	const struct sc_archive_items *lost = &archive->unseen;
 	struct sc_ranges rows = { .items = NULL };
@@ -278,7 +276,9 @@ int sc_archive_losses_record(struct sc_archive *archive, enum sc_loss_state stat
 
 	for (size_t i = 0; rc == 0 && i < lost->count; i++)
 		rc = sc_ranges_add(&rows, lost->items[i].first, lost->items[i].last + 1, err);
-	sc_ranges_clip(&rows, archive->epoch.floor, sc_settings_of(archive->log)->floor.offset);
+	sc_ranges_clip(&rows, archive->epoch.floor, UINT64_MAX);
+	if (rc == 0)
+		rc = omit_local(&rows, sc_settings_of(archive->log)->floor.offset, copied, err);
 	for (size_t i = 0; rc == 0 && i < rows.count; i++)
 		rc = sc_losses_record(archive->log, rows.items[i], state, err);
 	sc_ranges_done(&rows);

@@ -25,8 +25,12 @@ int sc_archive_losses_update(struct sc_log *log, const struct sc_damage *damage,
 int sc_archive_losses_learn(struct sc_archive *archive, struct sc_err *err);
 /* Records the objects that are back. DAMAGE learns of those whose loss another host has accepted. */
 int sc_archive_losses_revisit(struct sc_archive *archive, struct sc_damage *damage, struct sc_err *err);
-/* Records the rows that the archive's list names, and that neither an object nor the log has. */
-int sc_archive_losses_record(struct sc_archive *archive, enum sc_loss_state state, struct sc_err *err);
+/*
+ * Records the rows that the archive's list names, and that neither an object nor the log has. COPIED has the
+ * rows of the log's holes that had an intact object.
+ */
+int sc_archive_losses_record(struct sc_archive *archive, const struct sc_ranges *copied,
+			     enum sc_loss_state state, struct sc_err *err);
 /* Whether such rows precede the log's first. */
 bool sc_archive_lacks_last_copy(const struct sc_archive *archive);
 /* Records each hole that the archive's list does not name. It reads two objects for every offset gap. */

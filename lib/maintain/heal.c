@@ -477,7 +477,8 @@ int sc_heal_record_losses(struct sc_round *r, struct sc_archive *archive, struct
 		has_dropped |= r->done[i].act == SC_ROUND_TAKEN_OVER &&
 			       !sc_log_store(r->target->log);
 	}
-	rc = sc_archive_losses_record(archive, accepts ? SC_LOSS_ACCEPTED : SC_LOSS_FOUND, err);
+	rc = sc_archive_losses_record(archive, &r->target->damage.rest[SC_RETAIN_LOCAL],
+				      accepts ? SC_LOSS_ACCEPTED : SC_LOSS_FOUND, err);
 	if (rc == 0 && accepts)
 		rc = sc_archive_losses_survey(archive, SC_LOSS_ACCEPTED, err);
 	else if (rc == 0 && has_dropped && !r->lacked_record)

@@ -284,6 +284,45 @@ reports_later_damage() {
 	reports_later_damage
 }
 
+@test "a restored log inherits that damage once it was found" {
+	accept_around_copy
+	flip "$(segment A/t 1001)"
+	run -65 sc-seal t --archive A --scrub 0
+	rm -r t
+	sc-log restore t --archive A --partial
+	run -2 sc-log check t
+	[[ $output == *'1001 to 2000'* ]]
+	sc-seal t --accept-loss
+	sc-log check t --levels
+}
+
+@test "a restored log inherits the loss of that copy, and its acceptance" {
+	accept_around_copy
+	rm "$(segment A/t 1001)"
+	run -65 sc-seal t --archive A --scrub 0
+	jq -se 'last.key == {first: 1001, last: 2000, state: "found"}' A/t/outages.jsonl
+	sc-seal t --accept-loss
+	sc-seal t --archive A --scrub 0
+	rm -r t
+	sc-log restore t --archive A --partial
+	sc-seal t --archive A --scrub 0
+	sc-log check t --levels
+}
+
+@test "that copy is no longer recorded as lost once it is put back" {
+	accept_around_copy
+	object=$(segment A/t 1001)
+	cp "$object" intact
+	for harm in flip rm; do
+		"$harm" "$object"
+		run -65 sc-seal t --archive A --scrub 0
+		cp intact "$object"
+		sc-seal t --archive A --scrub 0
+		jq -se 'last.key == {first: 1001, last: 2000, state: "recovered"}' A/t/outages.jsonl
+		sc-log check t --levels
+	done
+}
+
 @test "accepting the loss of a file accepts no unreported damage after it" {
 	three
 	rm "$(segment A/t 1)" "$(segment t 1)"
