@@ -135,7 +135,8 @@ capture() { # OPTION...: of the feed that was started as "feed"
 
 @test "a slow script" {
 	maintained
-	start script sc-sub "$url/t" --name job --exec 'until [ -e go ]; do sleep 0.1; done'
+	touch stuck # the script outlives sc-sub, and ends when the test's directory is removed
+	start script sc-sub "$url/t" --name job --exec 'while [ -e stuck ]; do sleep 0.1; done'
 	keep healthy 'sc_consumer_connections.* 1$'
 	add 2000
 	later 400
