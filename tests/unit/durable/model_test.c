@@ -412,16 +412,31 @@ static void crash(const struct op *op)
 	_exit(42);
 }
 
+static void repeat_post(const struct o_post *post, const struct o_answer *want)
+{
+	struct sc_ds_call c = { .op = SC_DS_OP_REQUEST };
+	struct spelled sp;
+
+	spell_post(post, &sp, &c.request);
+	call("repeated post", &c, want);
+}
+
 /* Did the write in flight happen? Its stream's tail and closed flag, or its producers, tell. */
-static bool happened(struct oracle *before, struct oracle *after, const struct o_post *post)
+static bool happened(struct oracle *before, struct oracle *after, const struct o_post *post,
+		     const struct o_answer *want)
 {
 	struct o_stream *a = o_get(before, post->path), *b = o_get(after, post->path);
 	struct sc_ds_answer answer;
 	struct sc_err err = { 0 };
 	bool moved;
 
-	if (!a || !b || (o_tail(a) == o_tail(b) && a->closed == b->closed))
+	if (!a || !b)
 		return false;
+	/* It may still have renewed the TTL, which no response shows. Once repeated, it has. */
+	if (o_tail(a) == o_tail(b) && a->closed == b->closed) {
+		repeat_post(post, want);
+		return true;
+	}
 	sc_ds_answer_init(&answer);
 	if (sc_ds_head(ds, sc_span_str(o_paths[post->path]), &answer, &err) < 0)
 		WRONG("head: %s", err.reason);
@@ -436,11 +451,12 @@ static bool happened(struct oracle *before, struct oracle *after, const struct o
 static void settle_crash(struct oracle *o, const struct op *op, struct shared *sh, int index)
 {
 	static struct oracle after;
+	struct o_answer want;
 
 	after = *o;
-	o_post(&after, &op->post);
+	want = o_post(&after, &op->post);
 	if (ds && sh->applied[index] == 0)
-		sh->applied[index] = happened(o, &after, &op->post) ? 1 : -1;
+		sh->applied[index] = happened(o, &after, &op->post, &want) ? 1 : -1;
 	if (sh->applied[index] == 1)
 		*o = after;
 }
@@ -614,6 +630,11 @@ TEST(the_engine_does_what_the_oracle_does)
 		printf("seed %llu\n", (unsigned long long)seed);
 		run_seed(seed);
 	}
+}
+
+TEST(a_write_in_flight_at_a_crash_may_only_renew_a_ttl)
+{
+	run_seed(85130514510023);
 }
 
 TEST(random_sequences)
