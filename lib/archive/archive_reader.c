@@ -578,6 +578,31 @@ static bool continues_chain(const struct sc_archive_reader *r, const struct sc_b
 	       sc_blocks_restarts_at(r->archive->stream_id, block, r->offset);
 }
 
+/*
+ * The chain passes over a segment that a partial restore has omitted. If BLOCK is the anchor after such a
+ * gap, it counts more rows than the objects before it have.
+ */
+static int check_anchor(struct sc_archive_reader *r, const struct sc_block *block, const char *data,
+			struct sc_err *err)
+{
+	const uint64_t anchored = sc_blocks_anchored_rows(block, data);
+	const uint64_t gap = MIN(r->offset, r->first); /* the piece's name may span it */
+	const bool is_after_gap = block->first > r->offset && !follows_skip(r, block->first);
+	struct sc_err why;
+	uint64_t rows;
+	int rc;
+
+	if (!anchored || !is_after_gap || sc_archive_item_of(r->archive, gap) == 0)
+		return 0;
+	rc = sc_archive_count_before(r->archive, gap, &rows, &why);
+	if (rc == 1)
+		return anchored > rows ? missing(r, r->offset - 1, block->first, err) : 0;
+	if (rc == 0 || sc_damage_caused(&why)) /* a damaged segment has no count to compare */
+		return 0;
+	*err = why;
+	return rc;
+}
+
 /* The next rows of the blocks in hand into r->rest. 1; 0: these are read to their end. */
 static int next_block(struct sc_archive_reader *r, struct sc_err *err)
 {
@@ -591,8 +616,12 @@ static int next_block(struct sc_archive_reader *r, struct sc_err *err)
 			if (rc != 1)
 				return rc;
 		}
-		if (!r->joined)
-			r->joined = continues_chain(r, &block);
+		if (!r->joined && continues_chain(r, &block)) {
+			rc = check_anchor(r, &block, data, err);
+			if (rc < 0)
+				return rc;
+			r->joined = true;
+		}
 		if (!r->joined && block.last >= r->offset && block.rows)
 			return missing(r, r->offset - 1, block.first, err);
 		if (r->joined) {

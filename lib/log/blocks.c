@@ -161,6 +161,16 @@ bool sc_blocks_restarts_at(const char *stream_id, const struct sc_block *block, 
 	return !block->rows && block->first == next && sc_hash_same(&block->prev, &genesis);
 }
 
+uint64_t sc_blocks_anchored_rows(const struct sc_block *block, const char *data)
+{
+	struct sc_span exts = sc_block_exts(block, data);
+	struct sc_ext ext;
+
+	if (block->rows || !sc_ext_next(&exts, &ext) || ext.kind != SC_EXT_ANCHOR)
+		return 0;
+	return ext.anchor.rows;
+}
+
 bool sc_blocks_chain_restarts(const struct sc_log *log, uint64_t rows_before,
 			      const struct sc_hash *prev)
 {

@@ -45,5 +45,7 @@ int sc_blocks_compare_after(struct sc_log *log, uint64_t last, const struct sc_h
 bool sc_blocks_chain_restarts(const struct sc_log *log, uint64_t rows_before, const struct sc_hash *prev);
 /* Whether BLOCK is an anchor with such a hash, and begins exactly at NEXT, so that no row is missing before it. */
 bool sc_blocks_restarts_at(const char *stream_id, const struct sc_block *block, uint64_t next);
+/* The number of earlier rows that BLOCK records, if it is an anchor; or 0. It includes the rows of holes. */
+uint64_t sc_blocks_anchored_rows(const struct sc_block *block, const char *data);
 
 #endif

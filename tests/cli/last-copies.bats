@@ -22,6 +22,28 @@ teardown() { sc_teardown; }
 	sc-log read trial/t --payload | cmp - <(seq 5)
 }
 
+@test "a reader stops at a missing segment that a partial restore omitted, also before shipped rows" {
+	three
+	object=$(segment A/t 2001)
+	cp "$object" intact
+	rm -r t "$object"
+	sc-log restore -q t --archive A --partial
+	sc-seal t --archive A --accept-loss
+	seq 3001 3005 | sc-log append -q t
+	first=$(sc-log info t --json | jq '.next - 5')
+	for option in --ship --force; do
+		sc-seal t --archive A "$option"
+		for reader in 'sc-catchup t' 'sc-catchup A/t' 'sc-catchup A/t --from 2001' 'sc-catchup A/t --from 2500'; do
+			# shellcheck disable=SC2086 # a command with its arguments
+			run -65 --separate-stderr $reader
+			[[ $stderr == *"--from $first"* ]]
+		done
+		sc-catchup A/t --from "$first" --payload | cmp - <(seq 3001 3005)
+	done
+	cp intact "$object"
+	has_rows A/t 3005
+}
+
 @test "a piece whose name spans a given-up segment does not undo its acceptance" {
 	three
 	flip "$(segment A/t 2001)"

@@ -45,14 +45,10 @@ static int add_block(struct sc_restore *r, const struct sc_block *block, const c
 /* After a partial restore, an anchor continues the chain although it counts the omitted rows too. */
 static bool follows_hole(const struct sc_restore *r, const struct sc_block *block, const char *data)
 {
-	struct sc_span exts = sc_block_exts(block, data);
-	struct sc_ext ext;
 	uint64_t last;
 	const struct sc_log_point end = sc_build_end(r->build, &last);
 
-	if (!last || block->rows || !sc_ext_next(&exts, &ext))
-		return false;
-	return ext.kind == SC_EXT_ANCHOR && ext.anchor.rows > end.rows;
+	return last && sc_blocks_anchored_rows(block, data) > end.rows;
 }
 
 /* Adds the blocks of ITEM that follow the build's end. PROBE only checks that they would. */
