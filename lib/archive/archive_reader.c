@@ -578,29 +578,29 @@ static bool continues_chain(const struct sc_archive_reader *r, const struct sc_b
 	       sc_blocks_restarts_at(r->archive->stream_id, block, r->offset);
 }
 
-/*
- * The chain passes over a segment that a partial restore has omitted. If BLOCK is the anchor after such a
- * gap, it counts more rows than the objects before it have.
- */
+/* The chain passes over a segment that a partial restore has omitted, but the next anchor counts
+ * its rows. 1: BLOCK shows no such loss; 0: the archive has changed and was listed again. */
 static int check_anchor(struct sc_archive_reader *r, const struct sc_block *block, const char *data,
 			struct sc_err *err)
 {
 	const uint64_t anchored = sc_blocks_anchored_rows(block, data);
-	const uint64_t gap = MIN(r->offset, r->first); /* the piece's name may span it */
+	const struct sc_archive_item gap = { .first = r->first, .last = block->first - 1 };
+	const uint64_t from = MIN(r->offset, r->first); /* the piece's name may span the gap */
 	const bool is_after_gap = block->first > r->offset && !follows_skip(r, block->first);
-	struct sc_err why;
-	uint64_t rows;
+	uint64_t rows = r->before_rows;
 	int rc;
 
-	if (!anchored || !is_after_gap || sc_archive_item_of(r->archive, gap) == 0)
-		return 0;
-	rc = sc_archive_count_before(r->archive, gap, &rows, &why);
-	if (rc == 1)
-		return anchored > rows ? missing(r, r->offset - 1, block->first, err) : 0;
-	if (rc == 0 || sc_damage_caused(&why)) /* a damaged segment has no count to compare */
-		return 0;
-	*err = why;
-	return rc;
+	if (!anchored || !is_after_gap || sc_archive_item_of(r->archive, from) == 0)
+		return 1;
+	rc = r->before_last + 1 == from ? 1 : sc_archive_count_before(r->archive, from, &rows, err);
+	if (rc == SC_E_NOLOG)
+		return look_again(r, &gap, &r->gone_ship, err);
+	if (rc == 1 && anchored > rows)
+		return missing(r, r->offset - 1, block->first, err);
+	if (rc < 0 && !sc_damage_caused(err))
+		return rc;
+	sc_err_clear(err); /* a damaged segment has no count to compare */
+	return 1;
 }
 
 /* The next rows of the blocks in hand into r->rest. 1; 0: these are read to their end. */
@@ -618,7 +618,7 @@ static int next_block(struct sc_archive_reader *r, struct sc_err *err)
 		}
 		if (!r->joined && continues_chain(r, &block)) {
 			rc = check_anchor(r, &block, data, err);
-			if (rc < 0)
+			if (rc != 1)
 				return rc;
 			r->joined = true;
 		}

@@ -44,6 +44,22 @@ teardown() { sc_teardown; }
 	has_rows A/t 3005
 }
 
+@test "so does a reader whose previous segment is deleted while it reads" {
+	add 1 50000 # more than a pipe holds
+	add 50001 50010
+	rm -r t "$(segment A/t 50001)"
+	sc-log restore -q t --archive A --partial
+	sc-seal t --archive A --accept-loss
+	seq 5 | sc-log append -q t
+	sc-seal t --archive A --ship
+	timeout 20 sc-catchup A/t | {
+		read -r
+		rm "$(segment A/t 1)"
+		cat >/dev/null
+	}
+	[[ ${PIPESTATUS[0]} == 65 ]]
+}
+
 @test "a piece whose name spans a given-up segment does not undo its acceptance" {
 	three
 	flip "$(segment A/t 2001)"
