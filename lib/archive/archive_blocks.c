@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/file.h"
 #include "archive/forecast.h"
@@ -195,4 +196,42 @@ int sc_archive_blocks_chain(struct sc_archive *archive, const struct sc_archive_
 		*ret_hash = b->hash;
 	sc_archive_blocks_close(b);
 	return rc;
+}
+
+int sc_archive_rows_shipped(struct sc_archive *archive, uint64_t from, uint64_t end,
+			    uint64_t *ret_rows, struct sc_err *err)
+{
+	const struct sc_archive_items *ships = &archive->ships;
+	struct sc_archive_blocks *blocks;
+	struct sc_block block;
+	const char *data;
+	uint64_t rows = 0;
+	int rc = 0;
+
+	for (size_t j = sc_archive_at(ships->items, ships->count, from);
+	     rc >= 0 && j < ships->count && ships->items[j].first < end; j++) {
+		blocks = NULL;
+		rc = sc_archive_blocks_open(archive, &ships->items[j], &blocks, err);
+		while (rc >= 0 && (rc = sc_archive_blocks_next(blocks, &block, &data, err)) == 1) {
+			struct sc_run run = sc_block_run(&block, data);
+
+			if (!block.rows || block.last < from || block.first >= end)
+				continue;
+			sc_run_drop(&run, from);
+			sc_run_truncate(&run, end);
+			rows += run.rows;
+			from = run.rows ? run.last + 1 : from;
+		}
+		/* Its offsets stand in. If they have a gap, the count is too high, and matches nothing. */
+		if (rc == SC_E_DATA) {
+			uint64_t next = MIN(ships->items[j].last + 1, end);
+
+			rows += next - MIN(MAX(from, ships->items[j].first), next);
+			from = MAX(from, next);
+			rc = 0;
+		}
+		sc_archive_blocks_close(blocks);
+	}
+	*ret_rows = rows;
+	return rc < 0 ? rc : 0;
 }

@@ -385,6 +385,9 @@ int sc_archive_blocks_next(struct sc_archive_blocks *blocks, struct sc_block *re
 /* Reads all of ITEM for the hash of its last block. */
 int sc_archive_blocks_chain(struct sc_archive *archive, const struct sc_archive_item *item,
 			    struct sc_hash *ret_hash, struct sc_err *err);
+/* How many rows of what was shipped are in [from, end). */
+int sc_archive_rows_shipped(struct sc_archive *archive, uint64_t from, uint64_t end, uint64_t *ret_rows,
+			    struct sc_err *err);
 /* SC_E_DATA for the current position. */
 int sc_archive_blocks_damaged(const struct sc_archive_blocks *blocks, const char *what, struct sc_err *err);
 const char *sc_archive_blocks_name(const struct sc_archive_blocks *blocks);
@@ -449,11 +452,6 @@ uint64_t sc_archive_jump(int64_t now_us, int64_t last_us, int64_t pace_us, uint6
 /* Among the others, where the new one makes some of them superfluous; it has the highest epoch.
  * false: there are too many. */
 bool sc_archive_burn_add(struct sc_archive_epoch *now, const struct sc_archive_burn *burn);
-
-/* archive_reader.c */
-/* How many rows of what was shipped are in [from, end). */
-int sc_archive_rows_shipped(struct sc_archive *archive, uint64_t from, uint64_t end, uint64_t *ret_rows,
-			struct sc_err *err);
 
 /* archive_ship.c */
 /* The end of the pieces that follow one another without a hole from OFFSET on. */

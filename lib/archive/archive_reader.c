@@ -121,44 +121,6 @@ static int look_before(struct sc_archive_reader *r, size_t i, struct sc_err *err
 	return rc;
 }
 
-int sc_archive_rows_shipped(struct sc_archive *archive, uint64_t from, uint64_t end,
-			    uint64_t *ret_rows, struct sc_err *err)
-{
-	const struct sc_archive_items *ships = &archive->ships;
-	struct sc_archive_blocks *blocks;
-	struct sc_block block;
-	const char *data;
-	uint64_t rows = 0;
-	int rc = 0;
-
-	for (size_t j = sc_archive_at(ships->items, ships->count, from);
-	     rc >= 0 && j < ships->count && ships->items[j].first < end; j++) {
-		blocks = NULL;
-		rc = sc_archive_blocks_open(archive, &ships->items[j], &blocks, err);
-		while (rc >= 0 && (rc = sc_archive_blocks_next(blocks, &block, &data, err)) == 1) {
-			struct sc_run run = sc_block_run(&block, data);
-
-			if (!block.rows || block.last < from || block.first >= end)
-				continue;
-			sc_run_drop(&run, from);
-			sc_run_truncate(&run, end);
-			rows += run.rows;
-			from = run.rows ? run.last + 1 : from;
-		}
-		/* Its offsets stand in. If they have a gap, the count is too high, and matches nothing. */
-		if (rc == SC_E_DATA) {
-			uint64_t next = MIN(ships->items[j].last + 1, end);
-
-			rows += next - MIN(MAX(from, ships->items[j].first), next);
-			from = MAX(from, next);
-			rc = 0;
-		}
-		sc_archive_blocks_close(blocks);
-	}
-	*ret_rows = rows;
-	return rc < 0 ? rc : 0;
-}
-
 /* Sets the chain to the end of a shipped PIECE. */
 static int chain_after(struct sc_archive_reader *r, const struct sc_archive_item *piece,
 		       struct sc_err *err)
@@ -578,6 +540,22 @@ static bool continues_chain(const struct sc_archive_reader *r, const struct sc_b
 	       sc_blocks_restarts_at(r->archive->stream_id, block, r->offset);
 }
 
+/* Whether an owner's skip leads to FIRST, and the last row before it is at or after the reader's offset. */
+static bool lacks_row_before_skip(const struct sc_archive_reader *r, uint64_t first)
+{
+	const struct sc_archive_epoch *epoch = &r->archive->epoch;
+
+	if (sc_archive_past(epoch, r->offset) > r->offset)
+		return false; /* an earlier skip may lead to this one */
+	for (size_t i = 0; i < epoch->burn_count; i++) {
+		const struct sc_archive_burn *burn = &epoch->burns[i];
+
+		if (burn->first < burn->next && burn->next == first)
+			return r->offset < MIN(burn->first, burn->from);
+	}
+	return false;
+}
+
 /* The chain passes over a segment that a partial restore has omitted, but the next anchor counts
  * its rows. 1: BLOCK shows no such loss; 0: the archive has changed and was listed again. */
 static int check_anchor(struct sc_archive_reader *r, const struct sc_block *block, const char *data,
@@ -590,8 +568,12 @@ static int check_anchor(struct sc_archive_reader *r, const struct sc_block *bloc
 	uint64_t rows = r->before_rows;
 	int rc;
 
-	if (!anchored || !is_after_gap || sc_archive_item_of(r->archive, from) == 0)
+	if (!anchored || !is_after_gap)
 		return 1;
+	if (sc_archive_item_of(r->archive, from) == 0) /* retention has left no count to compare */
+		return lacks_row_before_skip(r, block->first)
+			       ? missing(r, r->offset - 1, block->first, err)
+			       : 1;
 	rc = r->before_last + 1 == from ? 1 : sc_archive_count_before(r->archive, from, &rows, err);
 	if (rc == SC_E_NOLOG)
 		return look_again(r, &gap, &r->gone_ship, err);

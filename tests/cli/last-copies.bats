@@ -60,6 +60,61 @@ teardown() { sc_teardown; }
 	[[ ${PIPESTATUS[0]} == 65 ]]
 }
 
+# Loses the last of three segments, restores the others, and ships five new rows from offset $first on.
+ship_after_a_loss() {
+	three
+	rm -r t "$(segment A/t 2001)"
+	sc-log restore -q t --archive A --partial
+	sc-seal t --archive A --accept-loss
+	seq 5 | sc-log append -q t
+	first=$(sc-log info t --json | jq '.next - 5')
+	sc-seal t --archive A --ship
+}
+
+@test "so does a reader that starts in the loss after the segments before it have expired" {
+	ship_after_a_loss
+	sc-seal t --archive A --force --keep-archive 1ms
+	run -79 sc-catchup A/t --from 2000
+	for from in 2001 2500 3000; do
+		run -65 --separate-stderr sc-catchup A/t --from "$from"
+		[[ $stderr == *"--from $first"* ]]
+	done
+	sc-catchup A/t --from "$first" --payload | cmp - <(seq 5)
+}
+
+@test "the offsets that restores skip are no loss in an archive without segments" {
+	seq 5 | sc-log append -q --create t
+	for restores in 1 2; do
+		sc-seal t --archive A --ship
+		for ((i = 0; i < restores; i++)); do
+			rm -r t
+			sc-log restore -q t --archive A
+		done
+		seq 5 | sc-log append -q t
+	done
+	sc-seal t --archive A --ship
+	for from in 6 7; do
+		run -0 --separate-stderr sc-catchup A/t --from "$from" --payload
+		equal "$output" "$(seq 5 && seq 5)"
+	done
+}
+
+@test "a reader lists the archive again, once, if the segment before an anchor is gone" {
+	strace -o /dev/null true || skip 'needs strace'
+	ship_after_a_loss
+	reader() { # STRACE-OPTION...
+		ASAN_OPTIONS=detect_leaks=0 strace -f -o trace -P "$(realpath "$(segment A/t 1001)")" \
+			-e trace=openat "$@" timeout 20 sc-catchup A/t --from 2500
+	}
+	run -65 reader
+	opens=$(grep -c openat trace) # the last one is for the row count
+	for when in "$opens" "$opens+"; do # gone once, and for good
+		run -65 --separate-stderr reader -e "inject=openat:error=ENOENT:when=$when"
+		[[ $stderr == *"--from $first"* ]]
+		equal "$(grep -c openat trace)" $((opens + 1))
+	done
+}
+
 @test "a piece whose name spans a given-up segment does not undo its acceptance" {
 	three
 	flip "$(segment A/t 2001)"
