@@ -145,7 +145,7 @@ class Restore(Judge, commands=("sc-log restore",)):
         if local.tip and not leads_to(local.tip, log.tip):
             self.fault("foreign", f"built a log that ends with {local.tip.line}, not with {log.tip and log.tip.line}")
         newest = world.newest(source.limits for source in reversed(self.evidence) if source.stream == local.stream)
-        is_outdated = local.limits.tiers != newest.tiers and local.limits != world.newest([local.limits, newest])
+        is_outdated = local.limits.tiers != newest.tiers and world.is_older(local.limits, newest)
         if is_outdated and not self.warns_of_misdated(newest, result):
             self.fault("limits", f"built a log with the retention {local.limits.options}, not with {newest.options}")
         if local.limits.tiers not in [source.limits.tiers for source in self.evidence]:
@@ -168,7 +168,8 @@ class Restore(Judge, commands=("sc-log restore",)):
 
     def warns_of_misdated(self, newest: files.Limits, result: Result) -> bool:
         """Only their times order the limits of two copies, and NEWEST were recorded while the clock was behind."""
-        is_misdated = self.world.clock_moved and any(0 < newest.stamp < source.limits.stamp for source in self.evidence)
+        stamps = [source.limits.stamp for source in self.evidence if source.limits != newest]
+        is_misdated = self.world.clock_moved and any(0 < newest.stamp <= stamp for stamp in stamps)
         return bool(is_misdated) and "record different retention limits" in result.stderr
 
     def accept_losses(self, log: Log, local: files.LogFiles) -> None:

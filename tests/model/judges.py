@@ -80,7 +80,7 @@ class Judge:
                 self.changed_archive(before, now)
                 self.check_aside_kept(before, now)
             changed = now.limits.stream and now.limits.tiers != before.limits.tiers
-            if changed and now.limits != self.world.newest([now.limits, before.limits]):
+            if changed and self.world.is_older(now.limits, before.limits):
                 self.fault("limits", f"replaced {before.limits.options} in {now.path} by the older {now.limits.options}")
 
 

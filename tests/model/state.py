@@ -316,6 +316,14 @@ class World:
         order = {limits: number for number, limits in enumerate(self.limit_changes, 1)}
         return max(candidates, key=lambda limits: order.get(limits, 0))
 
+    def is_older(self, limits: Limits, other: Limits) -> bool:
+        """While the clock is behind, two logs can record equal limits with equal stamps. Then either change may be meant."""
+
+        def changes(wanted: Limits) -> list[int]:
+            return [number for number, recorded in enumerate(self.limit_changes, 1) if recorded == wanted] or [0]
+
+        return max(changes(limits)) < min(changes(other))
+
     def snapshot(self, kind: type, path: str):
         """The files at PATH. They are read again after any command, and when the model knows of new rows or damage."""
         version = (self.shell.commands, len(self.rows), files.count_damage())
