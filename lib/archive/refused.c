@@ -58,7 +58,7 @@ static int adopt(struct sync *s, struct sc_err *err)
 	int rc = 0;
 
 	for (size_t i = 0; rc == 0 && i < s->old.count; i = sc_pieces_file_end(&s->old, i))
-		if (s->old.items[i].recovering && needs_adopting(s, &s->old.items[i]))
+		if (needs_adopting(s, &s->old.items[i]))
 			rc = sc_side_plan_add(&s->plan, s->archive, &s->old, i, err);
 	for (size_t i = 0; rc >= 0 && i < s->old.count; i++) {
 		const struct sc_side_piece *piece = &s->old.items[i];

@@ -55,10 +55,10 @@ struct sc_side_plan {
 	struct sc_side_begun *items;
 	size_t count, cap;
 	struct sc_side_begun apart; /* id 0: none */
-	bool may_repeat;            /* a file was recovered with lines that the archive lacks */
+	bool may_repeat;            /* a file returns although some of its rows are restored */
 };
 
-/* Call it for each such file that is to be adopted, in the order of LIST. */
+/* Call it for each file that is to be adopted, in the order of LIST. */
 int sc_side_plan_add(struct sc_side_plan *plan, struct sc_archive *archive, const struct sc_pieces *list,
 		     size_t first, struct sc_err *err);
 /* The side file that gets the lines of the file ID, or NULL if the log has all its rows. */

@@ -71,8 +71,11 @@ int sc_side_plan_add(struct sc_side_plan *plan, struct sc_archive *archive,
 				      .until = piece->until ? piece->until : UINT64_MAX };
 	struct sc_ext ext;
 	uint64_t hash = 0;
-	const int rc = sc_pieces_hash_file(archive, list, first, &hash, err);
+	int rc;
 
+	if (!piece->recovering && !plan->facts.len)
+		return 0;
+	rc = sc_pieces_hash_file(archive, list, first, &hash, err);
 	if (rc < 0)
 		return rc;
 	if (rc == 1)
@@ -81,6 +84,12 @@ int sc_side_plan_add(struct sc_side_plan *plan, struct sc_archive *archive,
 		file.has_rows |= ext.kind == SC_EXT_SOURCE && sc_span_is(ext.name, file.source);
 		plan->may_repeat |= ext.kind == SC_EXT_NOTE &&
 				    sc_side_note_has_hash(&ext.note, hash);
+	}
+	/* The archive has the rows of a recovery that it was not told of. The file returns whole,
+	 * because what that recovery set aside again was not uploaded. */
+	if (!piece->recovering) {
+		plan->may_repeat |= file.has_rows;
+		return 0;
 	}
 	if (SC_ARRAY_RESERVE(plan->items, plan->cap, plan->count + 1) < 0)
 		return sc_err_nomem(err, SC_PIECES_TRIED);

@@ -301,6 +301,26 @@ spoil_recovered() {
 	restores
 }
 
+@test "a restore warns of messages whose rows an interrupted run has archived" {
+	add 1 3
+	set_aside 4 5
+	upload
+	run -0 sc-log restore trial/t --archive A --copy
+	[[ $output != *'may have stored'* ]]
+	mkdir before
+	cp -a A/t/refused* before
+	recover t
+	upload --force
+	cp -a before/* A/t # as if the run had ended after its rows
+	rm -r t
+	run -0 sc-log restore t --archive A
+	[[ $output == *'may have stored some of them already; delete those lines'* ]]
+	set_aside 6 7
+	sed -i 1,2d t/refused.jsonl
+	recover t
+	sc-log read t --payload | cmp - <(seq 7)
+}
+
 @test "a takeover warns of messages that the log may have recovered" {
 	add 1 3
 	set_aside 4 5
