@@ -130,7 +130,8 @@ def view_of_log(world: World, log: Log) -> View:
         start = min((row.offset for row in archive.rows | archive.unreadable), default=local.floor)
         log.owed -= {row for row in log.archiving.accepted if row.offset < min(start, local.floor)}
     foreign = found.binding & FOREIGN or log.store and found.all & (causes.ELSEWHERE | {"diverged"})
-    foreign = foreign or "archive_older" in found.all and archive.epoch < local.epoch  # it may be of another timeline
+    is_earlier = found.all & {"archive_older", "taken_over"} and archive.epoch < local.epoch
+    foreign = foreign or is_earlier  # it may be of another timeline
     at_hand = local.rows - log.unindexed | (set() if foreign else archive.rows)
     absent, damaged = set(log.history) - at_hand, causes.damaged_rows(world, log)
     lost = absent & (damaged | archive.unreadable)
