@@ -84,8 +84,8 @@ def audit_reader(world: World, command: str, view: View, log: Log | None = None)
     view.history = log.history if log else view.history
     if not audit_output(world, command, result, rows, view):
         return
-    first, last = result.error.get("first", 0), result.error.get("last", 0)
-    if world.repairs and not view.excused and not any(first <= row.offset <= last for row in view.lost):
+    named = named_offsets(world, command, result, view)
+    if world.repairs and not view.excused and not any(row.offset in named for row in view.lost):
         world.fault("silent", f"{command} did not name the lost rows {spans(view.lost)}; {result}")
     if log:
         findings.audit_named(world, log, result)
@@ -94,6 +94,17 @@ def audit_reader(world: World, command: str, view: View, log: Log | None = None)
     for wanted, run in itertools.groupby(view.history, unread.__contains__):
         for part in split_at_unproven_gaps(list(run), view) if wanted else []:
             audit_range(world, command, part, log)
+
+
+def named_offsets(world: World, command: str, result: Result, view: View) -> range:
+    """The offsets that the error calls missing. After an offset gap within a missing object, those of the next error."""
+    named = range(result.error.get("first", 0), result.error.get("last", 0) + 1)
+    is_in_missing_object = any(first <= named.start and named.stop <= last for first, last in view.gone)
+    if is_in_missing_object and not any(row.offset in named for row in view.history):
+        later = world.shell.query(f"{command} --from {named.stop}")
+        if later.error.get("last", 0) >= named.stop:
+            return named_offsets(world, command, later, view)
+    return named
 
 
 def split_at_unproven_gaps(rows: list[Row], view: View) -> list[list[Row]]:
