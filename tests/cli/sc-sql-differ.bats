@@ -3,6 +3,9 @@
 
 load ../lib/common
 
+# Each query starts sc-sql, so 500 of them take minutes under AddressSanitizer.
+export BATS_TEST_TIMEOUT=${SC_TEST_LIMIT_S:-600}
+
 setup() {
 	sc_setup
 	export TMPDIR=$PWD
