@@ -99,6 +99,34 @@ ship_after_a_loss() {
 	done
 }
 
+# Returns to a backup of five shipped rows, runs COMMAND, trims all rows, and ships five more.
+trim_after_a_backup_restore() { # COMMAND...
+	seq 5 | sc-log append -q --create t
+	sc-seal t --archive A --ship
+	sc-log backup -q t copy
+	rm -r t
+	sc-log restore -q t --backup copy
+	"$@"
+	sc-log trim t --before "$(sc-log info t --json | jq .next)"
+	seq 6 10 | sc-log append -q t
+	sc-seal t --archive A --ship
+}
+
+# NEEDSWORK: a reader of the archive alone stops with 65. The trim deletes the block that links the two
+# objects, and check_first_join compares only hashes. Could it compare row counts, as later joins do?
+@test "shipped rows that were trimmed after a restore from a backup can be read through the log" {
+	trim_after_a_backup_restore true
+	run -0 --separate-stderr sc-catchup t --payload
+	equal "$output" "$(seq 10)"
+}
+
+@test "sealing before that trim lets the archive alone be read and verified" {
+	trim_after_a_backup_restore sc-seal t --archive A --force
+	run -0 --separate-stderr sc-catchup A/t --payload
+	equal "$output" "$(seq 10)"
+	sc-log verify A/t
+}
+
 @test "a reader lists the archive again, once, if the segment before an anchor is gone" {
 	strace -o /dev/null true || skip 'needs strace'
 	ship_after_a_loss
