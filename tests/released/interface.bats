@@ -68,6 +68,8 @@ describe_logs() {
 	report sc-log restore trial/t --archive archive --copy
 }
 
+has_problem() { curl -fsS "http://127.0.0.1:$port/stats" | jq -e '.streams[0].problems[0]' >/dev/null; }
+
 describe_serve() {
 	local path
 
@@ -78,6 +80,8 @@ describe_serve() {
 	report sc-sub "$url/t" --offset 100
 	report sc-sub "$url/missing"
 	report sc-capture "$url/t" --count 1 # prints the greeting
+	# The restore has taken over t's archive, which the server finds in the background.
+	wait_for has_problem
 	for path in / /healthz /metrics /stats /missing; do route sc-serve $path; done
 	route sc-serve '/t?offset=100' -H 'Accept: text/event-stream'
 	stop server
@@ -174,22 +178,27 @@ embed() {
 }
 
 @test "libsc keeps its symbols and declarations, and runs programs built with the released headers" {
-	local samples=${SC_RELEASED:-$BATS_TEST_DIRNAME} name
+	local samples=${SC_RELEASED:-$BATS_TEST_DIRNAME} name release fixed
 
 	ln -s "$SC_BUILD"/install/lib/libsc.so.0.* libsc.so.0
 	nm -D --defined-only --format=just-symbols libsc.so.0 >now
 	run -1 grep -vxFf now "$samples"/*-libsc.txt
 
-	zstd -dc "$samples/bb153f6-data.tar.zst" | tar -x --no-same-owner --wildcards '*include/sc/*'
-	"$BATS_TEST_DIRNAME/declarations.sh" include sc/{error,log,streams}.h >released
 	"$BATS_TEST_DIRNAME/declarations.sh" "$SC_ROOT/lib" sc/{error,log,streams}.h >now
-	run -1 grep -vxFf now released
-	# Callers allocate these two, so they cannot grow.
-	diff <(grep -E '^struct sc_(error|streams_producer) ' released) <(grep -E '^struct sc_(error|streams_producer) ' now)
+	# The releases between these have the headers of the first.
+	for release in bb153f6 ec17ee64; do
+		mkdir $release
+		zstd -dc "$samples/$release-data.tar.zst" | tar -x -C $release --no-same-owner --wildcards '*include/sc/*'
+		"$BATS_TEST_DIRNAME/declarations.sh" $release/include sc/{error,log,streams}.h >released
+		run -1 grep -vxFf now released
+	done
+	# Callers allocate these, so they cannot grow.
+	fixed='^struct sc_(error|streams_producer|streams_expiry) '
+	diff <(grep -E "$fixed" released) <(grep -E "$fixed" now)
 
 	zstd -dc "$BATS_TEST_DIRNAME/bb153f6-examples.tar.zst" | tar -x --no-same-owner examples/c
 	for name in log streams; do
-		gcc -Iinclude -o $name examples/c/$name.c libsc.so.0 -Wl,-rpath,"$PWD"
+		gcc -Ibb153f6/include -o $name examples/c/$name.c libsc.so.0 -Wl,-rpath,"$PWD"
 	done
 	[[ $(./log trades '{"price":1.50}') == '[1,{"price":1.50}]' ]]
 	[[ $(./streams store) == '[{"item":"tea"}]' ]]
