@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measure the programs against what the machine can do, in one run.
 
-    bench.py [--build DIR] [--rounds N] [--only NAME[,NAME]] [--json FILE] [--tmp DIR]
+    bench.py [--build DIR] [--rounds N] [--only all|NAME[,NAME]] [--list] [--json FILE] [--tmp DIR]
 
 Each figure is a ratio of medians. The two sides take turns, round by round, so that a machine that is busy is busy for both.
 The peers come from setup.sh, which run.sh runs first; a row whose peer is missing gives the reason.
@@ -561,6 +561,8 @@ BENCHES = {"fanout": bench_fanout, "lagging": bench_lagging, "bulk": bench_bulk,
            "sub": lambda b: bench_sub(b, record, missing), "idle": lambda b: bench_idle(b, record, missing),
            "arrow": lambda b: bench_arrow(b, record, missing),
            **pipeline_benches(record, missing)}
+# These must fit into 20 minutes on two cores.
+DEFAULT_GROUPS = ("capture", "append", "bulk", "durable", "fanout", "transfer", "search", "s3_replay", "sql_pipe", "streams")
 
 
 def main():
@@ -568,7 +570,9 @@ def main():
     p.add_argument("--build", default="build")
     p.add_argument("--tmp", default=None, help="folder on the file system to measure")
     p.add_argument("--rounds", type=int, default=5)
-    p.add_argument("--only", default=",".join(BENCHES), help="names or globs, of " + ", ".join(BENCHES))
+    p.add_argument("--only", default=",".join(DEFAULT_GROUPS),
+                   help="'all', or names or globs, of %s (default: %s)" % (", ".join(BENCHES), ", ".join(DEFAULT_GROUPS)))
+    p.add_argument("--list", action="store_true", help="print the selected groups instead of running them")
     p.add_argument("--json", help="write the figures to this file as well")
     p.add_argument("--table-rows", type=int, nargs="*", default=[3_000_000, 30_000_000], help="log sizes of the table group")
     p.add_argument("--table-rounds", type=int, default=1000, help="seal rounds of the table group: 0, or at least 10")
@@ -578,21 +582,32 @@ def main():
     p.add_argument("--durable-peers", nargs="+", choices=PEER_NAMES, default=list(PEER_NAMES), help="peers of the durable group")
     o = p.parse_args()
     names = []
-    for pattern in o.only.split(","):
-        names += fnmatch.filter(BENCHES, pattern) or p.error("no group is named '%s'; see --help" % pattern)
+    for pattern in o.only.replace(",", " ").split() or [o.only]:
+        matches = fnmatch.filter(BENCHES, "*" if pattern == "all" else pattern)
+        if not matches:
+            p.error("no group is named '%s'; see --help" % pattern)
+        names += [name for name in matches if name not in names]
+    if o.list:
+        print("\n".join(names))
+        return 0
     b = Bench(o.build, o.tmp, o.rounds)
     b.table_rows, b.table_rounds = o.table_rows, o.table_rounds
     b.archive_segments = o.archive_segments
     b.durable_parts, b.durable_peers = o.durable_parts, o.durable_peers
+    seconds = {}
     try:
         print("%-50s %14s %14s  %-34s %6s" % ("what", "ours", "theirs", "against", "ratio"))
         for name in names:
+            began = time.monotonic()
             BENCHES[name](b)
+            seconds[name] = round(time.monotonic() - began, 1)
+            print("(group %s took %.0f s)" % (name, seconds[name]), flush=True)
+        print("(total: %.1f minutes)" % (sum(seconds.values()) / 60))
     finally:
         b.close()
     if o.json:
         with open(o.json, "w") as f:
-            json.dump({"cpus": os.cpu_count(), "figures": results}, f, indent=1)
+            json.dump({"cpus": os.cpu_count(), "figures": results, "seconds": seconds}, f, indent=1)
     return 0
 
 

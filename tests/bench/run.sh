@@ -1,5 +1,5 @@
 #!/bin/sh
-# make bench: every figure of the table in one run, as ratios taken in turns. See bench.py.
+# make bench: install the peers, and run the default groups or those of --only. See bench.py.
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)
 "$here/setup.sh" # never fails: what it cannot lay is not measured
