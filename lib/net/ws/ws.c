@@ -35,6 +35,7 @@ enum {
 	 * a fixed size it searches them linearly. Several small contexts avoid both costs. */
 	CONTEXT_CONNECTIONS = 256,
 	HANDSHAKE_BYTES = 1024,
+	FREE_NUMBERS_MAX = 64,
 	SOCKET_TYPE = SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC,
 };
 
@@ -141,10 +142,29 @@ const char *sc_ws_library_version(void)
 #define LWS_SERVER_OPTION_DISABLE_UTF8_VALIDATION 0
 #endif
 
-/* Creating and destroying a context changes process-wide state. */
+/* Creating a context changes process-wide state. This also guards the spares. */
 static pthread_mutex_t context_lock = PTHREAD_MUTEX_INITIALIZER;
+/* Contexts are reused, because some builds of lws leak a descriptor for each that is destroyed. */
+static struct sc_ws_pool *spares;
 
-static struct sc_ws_pool *context_new(unsigned connections, unsigned read_bytes)
+/*
+ * Since 4.2, a context has a netlink socket that commands would inherit, and lws does not reveal its
+ * number. That was the lowest free one, so few numbers below it can be free now.
+ */
+static void close_netlink_on_exec(void)
+{
+	for (int fd = 0, free_numbers = 0; free_numbers < FREE_NUMBERS_MAX; fd++) {
+		int domain = AF_UNSPEC;
+		socklen_t len = sizeof(domain);
+
+		if (getsockopt(fd, SOL_SOCKET, SO_DOMAIN, &domain, &len) < 0)
+			free_numbers += errno != ENOTSOCK;
+		else if (domain == AF_NETLINK)
+			(void)fcntl(fd, F_SETFD, FD_CLOEXEC);
+	}
+}
+
+static struct sc_ws_pool *context_new(void)
 {
 	static const lws_retry_bo_t no_keepalive;
 	struct sc_ws_pool *p = sc_calloc(1, sizeof(*p));
@@ -156,8 +176,8 @@ static struct sc_ws_pool *context_new(unsigned connections, unsigned read_bytes)
 		.extensions = extensions,
 		.uid = -1,
 		.gid = -1,
-		.fd_limit_per_thread = connections + 4, /* lws needs a few entries itself */
-		.pt_serv_buf_size = read_bytes,
+		.fd_limit_per_thread = CONTEXT_CONNECTIONS + 4, /* lws needs a few entries itself */
+		.pt_serv_buf_size = CLIENT_READ_BYTES,
 		.retry_and_idle_policy = &no_keepalive,
 		.http_proxy_address = "", /* or lws reads $http_proxy */
 	};
@@ -169,7 +189,6 @@ static struct sc_ws_pool *context_new(unsigned connections, unsigned read_bytes)
 #ifdef LLLF_LOG_CONTEXT_AWARE
 	info.log_cx = &p->log;
 #endif
-	pthread_mutex_lock(&context_lock);
 	lws_set_log_level(0, NULL);
 	sigaction(SIGPIPE, NULL, &sigpipe); /* lws sets it to SIG_IGN */
 	p->context = lws_create_context(&info);
@@ -177,11 +196,29 @@ static struct sc_ws_pool *context_new(unsigned connections, unsigned read_bytes)
 	info.options =
 		LWS_SERVER_OPTION_EXPLICIT_VHOSTS; /* the other bit would select HTTP/2 here */
 	p->vhost = p->context ? lws_create_vhost(p->context, &info) : NULL;
-	pthread_mutex_unlock(&context_lock);
-	if (p->vhost)
+	if (p->vhost) {
+		close_netlink_on_exec();
 		return p;
-	sc_ws_pool_free(p);
+	}
+	if (p->context)
+		lws_context_destroy(p->context);
+	free(p);
 	return NULL;
+}
+
+/* A context without connections or a bridge. sc_ws_pool_free returns it. */
+static struct sc_ws_pool *context_take(void)
+{
+	struct sc_ws_pool *p;
+
+	pthread_mutex_lock(&context_lock);
+	p = spares ? spares : context_new();
+	if (p) {
+		spares = p->next;
+		p->prev = p->next = NULL;
+	}
+	pthread_mutex_unlock(&context_lock);
+	return p;
 }
 
 static int setup_failed(struct sc_err *err)
@@ -208,7 +245,7 @@ static bool open_bridge(struct sc_ws_pool *p)
 
 int sc_ws_pool_new_unprobed(struct sc_ws_pool **ret_pool, struct sc_err *err)
 {
-	struct sc_ws_pool *p = context_new(CONTEXT_CONNECTIONS, PRIVATE_READ_BYTES);
+	struct sc_ws_pool *p = context_take();
 
 	if (!p || !open_bridge(p)) {
 		int rc = setup_failed(err);
@@ -228,15 +265,15 @@ void sc_ws_pool_free(struct sc_ws_pool *p)
 		p->prev->next = p->next;
 	if (p->next)
 		p->next->prev = p->prev;
-	pthread_mutex_lock(&context_lock);
-	if (p->context)
-		lws_context_destroy(p->context);
-	pthread_mutex_unlock(&context_lock);
 	sc_close(&p->outer);
 	sc_close(&p->inner);
 	sc_close(&p->parked);
 	sc_inflate_free(p->inflate);
-	free(p);
+	p->inflate = NULL;
+	pthread_mutex_lock(&context_lock);
+	p->next = spares;
+	spares = p;
+	pthread_mutex_unlock(&context_lock);
 }
 
 /* Prepares for lws to run. dup3 is atomic, so no other thread can take the number, and the socket
@@ -540,7 +577,7 @@ int sc_ws_connect_as(enum sc_ws_role role, struct sc_ws_options options, struct 
 		     struct sc_ws **ret_ws, struct sc_err *err)
 {
 	struct sc_ws *w = connection_new(options, true, NULL);
-	struct sc_ws_pool *p = w ? context_new(1, CLIENT_READ_BYTES) : NULL;
+	struct sc_ws_pool *p = w ? context_take() : NULL;
 	char text[HANDSHAKE_BYTES];
 	const char *headers;
 

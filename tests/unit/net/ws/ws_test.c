@@ -332,26 +332,16 @@ TEST(a_socket_keeps_its_input_and_its_watch_until_the_connection_is_freed)
 	sc_ws_pool_free(pool);
 }
 
-/* libwebsockets 4.3 opens one without close-on-exec, to follow the routing table. */
-static bool is_netlink(int fd)
-{
-	int domain;
-	socklen_t len = sizeof(domain);
-
-	return getsockopt(fd, SOL_SOCKET, SO_DOMAIN, &domain, &len) == 0 && domain == AF_NETLINK;
-}
-
 static int descriptors(bool only_inherited)
 {
 	int count = 0;
 
 	for (int fd = 0; fd < 2048; fd++)
-		count += only_inherited ? fcntl(fd, F_GETFD) == 0 && !is_netlink(fd)
-					: fcntl(fd, F_GETFD) >= 0;
+		count += only_inherited ? fcntl(fd, F_GETFD) == 0 : fcntl(fd, F_GETFD) >= 0;
 	return count;
 }
 
-TEST(connections_on_a_shared_bridge_cost_few_descriptors_and_little_memory)
+static void serve_many(void)
 {
 	static struct endpoint many[600];
 	int before = descriptors(false);
@@ -369,9 +359,18 @@ TEST(connections_on_a_shared_bridge_cost_few_descriptors_and_little_memory)
 		CHECK_SPAN(many[i].log, "t:Hello;");
 		endpoint_close(&many[i]);
 	}
-	CHECK(descriptors(false) <= before + 6);
 	sc_ws_pool_free(pool);
-	CHECK_INT(descriptors(false), before);
+}
+
+TEST(connections_on_a_shared_bridge_cost_few_descriptors_and_little_memory)
+{
+	int before = descriptors(false), with_spares;
+
+	serve_many();
+	with_spares = descriptors(false);
+	CHECK(with_spares <= before + 3 * 3);
+	serve_many();
+	CHECK_INT(descriptors(false), with_spares);
 }
 
 TEST(a_pool_does_not_grow_into_the_last_descriptors)
