@@ -417,7 +417,7 @@ static void take_last_line(struct sc_capture *c, struct sc_client_ended *ended)
 		on_batch(c);
 }
 
-/* Ends the capture if the feed has asked not to be reconnected to. */
+/* Ends the capture if the feed has asked not to be reconnected to, or no attempt can succeed. */
 static void check_final(struct sc_capture *c, const struct sc_client_ended *ended)
 {
 	/* A complete response matches 1000, and also 1006, as it has no close frame. */
@@ -436,6 +436,10 @@ static void check_final(struct sc_capture *c, const struct sc_client_ended *ende
 		if (code != 1000)
 			sc_pipe_note(&c->pipe, &err);
 		sc_pipe_end(&c->pipe);
+	} else if (err.errnum == EMFILE) { /* only a new process can get descriptors back */
+		err.code = SC_E_UNAVAILABLE;
+		sc_err_next(&err, "restart the capture; if this recurs, raise ulimit -n");
+		sc_pipe_give_up(&c->pipe, &err);
 	} else if (ended->complete && ended->wait_ms < 0 && !c->o->connection.retry.tries) {
 		sc_err_next(&err, "to read one complete response, add --exit-on-close 1000");
 		sc_err_field_int(&err, "tries", ended->failures);

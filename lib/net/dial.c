@@ -285,6 +285,9 @@ static void looked_up(void *arg)
 		return;
 	if (l->result == 0) {
 		take_list(d, l->list);
+	} else if (l->errnum == EMFILE) { /* glibc may report that as an unknown name */
+		sc_err_sys(&d->last, SC_E_UNAVAILABLE, EMFILE, "cannot look up");
+		sc_err_on(&d->last, "host", d->host);
 	} else {
 		sc_err_set(&d->last, SC_E_UNAVAILABLE, "cannot look up", "%s",
 			   l->result == EAI_SYSTEM ? strerror(l->errnum) : gai_strerror(l->result));
