@@ -1,4 +1,8 @@
 # sc: durable logs of lines over WebSockets. `make demo` shows it, `make check` proves it, `make help` lists the rest.
+ifneq ($(shell uname -s),Linux)
+$(error cannot build sc: it needs Linux with glibc; build it in a container or virtual machine of Debian)
+endif
+
 CC ?= gcc
 OUT ?= build
 PREFIX ?= /usr/local
@@ -55,9 +59,16 @@ default: all installable
 
 all: $(PROGRAMS:%=$(OUT)/bin/%) $(LIBRARY_ALIASES) ## build the programs into build/bin
 
+# A user learns of all missing libraries at once, before anything is compiled.
+SYSTEM_CHECKED := $(OUT)/obj/system-checked
+$(SYSTEM_CHECKED):
+	@$(PACKAGING)/check-system $(CC) $(GIVEN_FLAGS)
+	@mkdir -p $(@D)
+	@touch $@
+
 # The rule names its object through OUT, which one call may give as an absolute path and the next as a relative one.
 DEPFLAGS = -MMD -MP -MT '$$(OUT)/$(@:$(OUT)/%=%)'
-$(OUT)/obj/%.o: %.c
+$(OUT)/obj/%.o: %.c | $(SYSTEM_CHECKED)
 	@mkdir -p $(@D)
 	$(call say,CC,$<)
 	$(Q)$(CC) $(ALL_CFLAGS) $(DEPFLAGS) -c -o $@ $<
@@ -229,9 +240,9 @@ fuzz: ## run each fuzz target for FUZZ_SECONDS
 		$(FUZZ:%=build/fuzzer/libfuzzer/%)
 	@FUZZ_SECONDS=$(FUZZ_SECONDS) tests/fuzz.sh $(FUZZ)
 
-bench: deps ## install the peers and measure against them
+bench: deps ## measure against peers, in about 20 minutes (ONLY='table books': those groups; ONLY=all)
 	+@$(BUILD) duckdb slatedb all bench-tools
-	@SC_BUILD=$(OUT) tests/bench/run.sh
+	@SC_BUILD=$(OUT) tests/bench/run.sh $(if $(ONLY),--only '$(ONLY)')
 
 # Every folder is quoted: DESTDIR and PREFIX may hold blanks.
 TO = $(DESTDIR)$(PREFIX)

@@ -25,7 +25,7 @@ HOOK_SOURCES := lib/archive/pages_size.c lib/base/clock.c lib/base/sys.c lib/sto
 HOOKLESS := $(HOOK_SOURCES:%.c=$(OUT)/obj/install/%.o)
 $(call objects_of,$(HOOK_SOURCES)): ALL_CFLAGS += -DSC_TEST_HOOKS
 
-$(HOOKLESS): $(OUT)/obj/install/%.o: %.c lib/sc/libsc.mk
+$(HOOKLESS): $(OUT)/obj/install/%.o: %.c lib/sc/libsc.mk | $(SYSTEM_CHECKED)
 	@mkdir -p $(@D)
 	$(call say,CC,$< (no test hooks))
 	$(Q)$(CC) $(ALL_CFLAGS) $(PIC) $(DEPFLAGS) -c -o $@ $<

@@ -26,3 +26,38 @@ commands() {
 	run -0 commands CFLAGS='-O2 -g -O0'
 	[[ $output != *_FORTIFY_SOURCE* ]]
 }
+
+# hide HEADER...: with -Ihidden, the compiler cannot use them.
+hide() {
+	mkdir -p hidden
+	for header; do
+		echo '#error' >"hidden/$header"
+	done
+}
+
+build() { env -i PATH="$PATH" make -s -C "$SC_ROOT" OUT="$PWD/out" CPPFLAGS="-I$PWD/hidden" "$@"; }
+
+@test "all missing libraries are named before anything is compiled, and installing them is enough" {
+	hide jq.h lmdb.h xxhash.h
+	run -2 build -j2
+	[[ ${lines[0]} == 'cannot build sc: missing libraries: jq, LMDB, xxHash; install '* ]]
+	[[ -z $(find . -name '*.o') ]]
+	rm hidden/*
+	build "$PWD/out/obj/lib/base/err.o"
+}
+
+@test "another C library or kernel is refused in one line" {
+	mkdir hidden tools
+	touch hidden/features.h
+	run -2 build
+	[[ ${lines[0]} == 'cannot build sc: it needs Linux with glibc'* && ${lines[1]} == make:* ]]
+	printf '#!/bin/sh\necho Darwin\n' >tools/uname
+	chmod +x tools/uname
+	PATH=$PWD/tools:$PATH run -2 build demo
+	[[ $output == *'it needs Linux with glibc'* && ${#lines[@]} -eq 1 ]]
+}
+
+@test "make dist says at its start that it needs Debian 12" {
+	run -2 build dist IS_DEBIAN_12=
+	[[ $output == *'make dist needs Debian 12'* && ! -e out ]]
+}

@@ -3,6 +3,7 @@ DIST_TOOLS := $(PACKAGING)/dist
 HOST_MACHINE := $(shell uname -m)
 DIST_ARCH := $(patsubst x86_64,amd64,$(patsubst aarch64,arm64,$(or $(ARCH),$(HOST_MACHINE))))
 DIST_MACHINE := $(patsubst amd64,x86_64,$(patsubst arm64,aarch64,$(DIST_ARCH)))
+IS_DEBIAN_12 = $(shell grep -sx VERSION_CODENAME=bookworm /etc/os-release)
 DIST_WORK := $(OUT)/dist/$(DIST_ARCH)
 DIST_NAME := sc-$(VERSION)-$(DIST_ARCH)
 
@@ -27,6 +28,7 @@ dist: dist-sysroot ## build relocatable tarballs and an OCI image into build/; A
 
 dist-sysroot:
 	$(if $(filter amd64 arm64,$(DIST_ARCH)),,$(error cannot build for '$(DIST_ARCH)'; use ARCH=amd64 or ARCH=arm64))
+	$(if $(IS_DEBIAN_12),,$(error make dist needs Debian 12, whose libraries run on older systems; here, use make deb or make install))
 	@$(PACKAGING)/deps dist $(DIST_ARCH)
 	@$(DIST_TOOLS)/sysroot $(DIST_ARCH) $(DIST_WORK)/debian
 
