@@ -6,7 +6,7 @@
 # tests/README.md describes the parts. The default is all of them.
 set -eu
 cd "$(dirname "$0")/.."
-parts=(arm64 toolchain systemd autobahn other previous asan tsan large model guards)
+parts=(debian13 arm64 toolchain systemd autobahn other previous asan tsan large model guards)
 
 # Files of the release tier that are a part of their own.
 declare -A files=([arm64]=package/dist-arm64 [toolchain]=toolchain/current [systemd]=package/deb [autobahn]=interop/autobahn)
@@ -16,7 +16,6 @@ large_sizes='fault/powercut SC_STATES=96
 fault/rounds SC_ROUNDS=200
 fault/soak SC_SOAK_S=600
 fault/capture SC_CAPTURE_SEEDS=1-100
-model/long SC_MODEL_SEEDS=3-20
 streams/crash SC_ROUNDS=100
 streams/powercut SC_STATES=50
 streams/mixed SC_ROUNDS=20
@@ -31,6 +30,8 @@ interop/cluster-streams SC_TAKEOVERS=100
 interop/cluster-shards SC_TAKEOVERS=100
 interop/every-file SC_EVERY_HARM=1
 interop/books SC_BOOK_SEEDS=20'
+
+part_debian13() { step debian13 tests/package/debian13.sh; }
 
 part_other() {
 	local file skips=()

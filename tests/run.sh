@@ -72,7 +72,7 @@ declare -a failures=()
 all_tiers=quick,long,release
 tiers=$all_tiers
 column=plain
-previous=${SC_PREVIOUS:-a99564df}
+previous=${SC_PREVIOUS:-ec17ee64}
 case_text=
 declare -a skips=()
 declare -A queued=() omitted_of=()

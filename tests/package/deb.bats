@@ -5,6 +5,7 @@
 load ../lib/common
 load container
 load failures
+load root
 
 export BATS_TEST_TIMEOUT=${SC_TEST_LIMIT_S:-1200} PATH=$PATH:/usr/sbin:/sbin
 
@@ -31,37 +32,6 @@ teardown() {
 		shut_down
 	fi
 	sc_teardown
-}
-
-# Unpack a minimal system of the host's release into root/. It is built once, from the mirror that apt uses.
-create_root() {
-	local release mirror cache
-
-	release=$(sed -n 's/^VERSION_CODENAME=//p' /etc/os-release)
-	mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Origin: Debian' "Codename: $release" | head -n 1)
-	[[ -n $mirror ]] || skip "apt has no package list of Debian $release; run apt-get update"
-	eval "$(apt-config shell http_proxy Acquire::http::Proxy https_proxy Acquire::https::Proxy)"
-	export http_proxy https_proxy
-	cache=$SC_BUILD/debian-$release.tar
-	if [[ -f $cache ]]; then
-		tar -xf "$cache" --numeric-owner
-	else
-		isolated debootstrap --variant=minbase "$release" root "$mirror" | tail -n 5
-		[[ -x root/usr/bin/apt-get && ! -e root/debootstrap ]]
-		tar -cf "$cache.new" --numeric-owner --exclude '*.deb' root
-		mv "$cache.new" "$cache"
-	fi
-	echo "deb $mirror $release main" >root/etc/apt/sources.list
-	echo force-unsafe-io >root/etc/dpkg/dpkg.cfg.d/no-sync
-	cp /etc/resolv.conf /etc/hosts root/etc/
-}
-
-# Mounts exist only in the command's own namespace, so deleting the root afterwards cannot descend into one.
-isolated() { unshare --mount --propagation private --pid --fork --kill-child "$@" 3>&-; }
-
-in_root() {
-	isolated --root root --mount-proc env -i PATH=/usr/sbin:/usr/bin DEBIAN_FRONTEND=noninteractive \
-		http_proxy="${http_proxy-}" https_proxy="${https_proxy-}" "$@"
 }
 
 data_checksums() { find root/var/lib/sc root/etc/sc -type f -exec sha256sum {} + | sort; }

@@ -700,15 +700,22 @@ def a_name_that_means_an_inner_address_is_refused(p):
             s.webhook(f"https://h{n}.test:{r.port}/", streams=[f"s{n}"])
             stream(q, f"s{n}", b"[1]")
             subs.append(s)
-        # http is for this machine, whatever the resolver says of it
-        s = Sub(q, "local")
-        s.webhook(f"http://localhost.:{r.port}/", streams=["local"])
-        stream(q, "local", b"[1]")
-        for s in [*subs, s]:
+        for s in subs:
             until(lambda s=s: s.get()["status"] == "failed", s.id + " is refused")
         check(r.connections == 0, "it was connected to")
-        check(os.path.getsize(os.path.join(folder, "names")) >= len(inner) + 1, "the names were not looked up")
+        check(os.path.getsize(os.path.join(folder, "names")) >= len(inner), "the names were not looked up")
         check("no permitted address" in server.log(), server.log())
+        for s in subs:
+            s.delete()
+        lookups = os.path.join(folder, "names")
+        before = os.path.getsize(lookups)
+        # http is for this machine, whatever the resolver says of it. A newer libcurl does not ask the resolver.
+        with Receiver((200, b'{"done":true}')) as local:
+            s = Sub(q, "local")
+            s.webhook(f"http://localhost.:{local.port}/", streams=["local"])
+            stream(q, "local", b"[1]")
+            until(lambda: local.connections or s.get()["status"] == "failed", "local is refused or delivered")
+            check(not local.connections or os.path.getsize(lookups) == before, "the resolver's address was used")
         # Without the final dot, libcurl uses the loopback address and does not ask the resolver.
         Sub(q, "builtin").webhook(f"http://localhost:{r.port}/builtin", streams=["builtin"])
         stream(q, "builtin", b"[1]")
