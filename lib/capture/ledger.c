@@ -36,6 +36,8 @@ enum mark {
 	UNMAPPED = 'M',
 	CONNECTION = 'C',
 	UNCHECKED = 'U',
+	STANDBY = 'S',
+	REFUSAL = 'F',
 	RECEIPT = 'R'
 };
 
@@ -135,10 +137,26 @@ int sc_mark_connection(struct sc_bytes *out, enum sc_feed_change change, int64_t
 			     SEPARATOR, (int)strcspn(reason, "\n"), reason);
 }
 
+static int mark_flag(struct sc_bytes *out, enum mark mark, bool is_set)
+{
+	return begin_mark(out, mark) < 0 ? SC_E_NOMEM : sc_bytes_puts(out, is_set ? "1\n" : "\n");
+}
+
 int sc_mark_unchecked(struct sc_bytes *out, bool unchecked)
 {
-	return begin_mark(out, UNCHECKED) < 0 ? SC_E_NOMEM
-					      : sc_bytes_puts(out, unchecked ? "1\n" : "\n");
+	return mark_flag(out, UNCHECKED, unchecked);
+}
+
+int sc_mark_standby(struct sc_bytes *out, bool is_ready, uint64_t switches)
+{
+	if (begin_mark(out, STANDBY) < 0)
+		return SC_E_NOMEM;
+	return sc_bytes_putf(out, "%d%c%" PRIu64 "\n", is_ready, SEPARATOR, switches);
+}
+
+int sc_mark_refusal(struct sc_bytes *out, bool is_refused)
+{
+	return mark_flag(out, REFUSAL, is_refused);
 }
 
 int sc_mark_receipt(struct sc_bytes *out)
@@ -422,6 +440,13 @@ static void note_connection(struct sc_ledger *l, struct sc_span text)
 	sc_feed_report_change(l->report, change, deaf_us, text);
 }
 
+static void note_standby(struct sc_ledger *l, struct sc_span text)
+{
+	const bool is_ready = split_number(&text);
+
+	sc_feed_report_standby(l->report, is_ready, split_number(&text));
+}
+
 static int on_mark(void *arg, struct sc_span mark, uint64_t line, struct sc_err *err)
 {
 	struct sc_ledger *l = arg;
@@ -457,6 +482,13 @@ static int on_mark(void *arg, struct sc_span mark, uint64_t line, struct sc_err 
 		break;
 	case CONNECTION:
 		note_connection(l, text);
+		break;
+	case STANDBY:
+		note_standby(l, text);
+		break;
+	case REFUSAL:
+		l->report->status.has_refusal = text.len > 0;
+		l->report->changed = true;
 		break;
 	default:
 		l->report->status.unchecked_us = text.len ? (uint64_t)sc_wall_us() : 0;

@@ -31,6 +31,10 @@ int sc_mark_connection(struct sc_bytes *out, enum sc_feed_change change, int64_t
 /* Once everything before it is durable, no new outage begins before TIME_US. */
 int sc_mark_heard(struct sc_bytes *out, int64_t time_us);
 int sc_mark_unchecked(struct sc_bytes *out, bool unchecked);
+/* At the start of a capture with --standby, and on each change. SWITCHES counts those of this run. */
+int sc_mark_standby(struct sc_bytes *out, bool is_ready, uint64_t switches);
+/* Whether the feed has refused one of the connection's subscriptions, while others are recorded. */
+int sc_mark_refusal(struct sc_bytes *out, bool is_refused);
 /* Counts as a receipt once everything before it is durable. */
 int sc_mark_receipt(struct sc_bytes *out);
 

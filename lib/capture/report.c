@@ -143,6 +143,19 @@ void sc_feed_report_change(struct sc_feed_report *r, enum sc_feed_change change,
 	snprintf(status->text, sizeof(status->text), "%.*s", (int)reason.len, reason.data);
 }
 
+void sc_feed_report_standby(struct sc_feed_report *r, bool is_ready, uint64_t switches)
+{
+	struct sc_status *status = &r->status;
+
+	r->changed = true;
+	status->has_standby = true;
+	status->switches = switches;
+	if (is_ready)
+		status->unready_us = 0;
+	else if (!status->unready_us)
+		status->unready_us = (uint64_t)sc_wall_us();
+}
+
 /* A run that never opened the log reports a failure. A standby's stop also clears an earlier one. */
 static bool report_unstarted(struct sc_feed_report *r, bool has_failed)
 {

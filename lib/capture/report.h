@@ -39,6 +39,8 @@ int64_t sc_feed_report_start(struct sc_feed_report *report, struct sc_log *log);
 /* DEAF_US and REASON are for SC_FEED_LOST. */
 void sc_feed_report_change(struct sc_feed_report *report, enum sc_feed_change change,
 			   uint64_t deaf_us, struct sc_span reason);
+/* The state of its standby connection. */
+void sc_feed_report_standby(struct sc_feed_report *report, bool is_ready, uint64_t switches);
 void sc_feed_report_write(struct sc_feed_report *report); /* if it has started and changed */
 /* FAILURE is NULL after a normal stop. */
 void sc_feed_report_end(struct sc_feed_report *report, const struct sc_err *failure);

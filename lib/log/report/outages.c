@@ -59,6 +59,8 @@ int sc_outage_put(const struct sc_outage *o, struct sc_bytes *out)
 		sc_jsonw_raw(&w, "key", o->key);
 	if (o->reason[0])
 		sc_jsonw_str(&w, "reason", o->reason);
+	if (o->resumed)
+		sc_jsonw_bool(&w, "resumed", true);
 	if (w.error)
 		return w.error;
 	return sc_bytes_putf(out, "%s\n", check_of(sc_span_skip(sc_bytes_span(out), start), check));
@@ -124,7 +126,7 @@ int sc_outages_check(const struct sc_log *log, struct sc_span text, struct sc_er
 bool sc_outage_parse(struct sc_span line, struct sc_outage *ret_outage)
 {
 	struct sc_outage o = { .began_us = 0 };
-	struct sc_json root, key;
+	struct sc_json root, key, resumed;
 
 	if (!is_intact(line) || sc_json_scan(line, &root, NULL) < 0 ||
 	    !get_time(&root, "began", &o.began_us))
@@ -134,6 +136,7 @@ bool sc_outage_parse(struct sc_span line, struct sc_outage *ret_outage)
 	sc_json_get_text(&root, "reason", o.reason, sizeof(o.reason));
 	sc_json_get_u64(&root, "next_offset", &o.next_offset);
 	sc_json_get_u64(&root, "last_offset", &o.last_offset);
+	o.resumed = sc_json_get(&root, "resumed", &resumed) && sc_span_is(resumed.text, "true");
 	if (sc_json_get(&root, "key", &key))
 		o.key = key.text;
 	*ret_outage = o;

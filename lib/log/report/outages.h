@@ -29,6 +29,7 @@ struct sc_outage {
 	uint64_t last_offset; /* if it is merged: the same for the last of its parts; otherwise 0 */
 	struct sc_span key;   /* of a gap, as JSON; may be empty */
 	char reason[200];
+	bool resumed; /* the next connection asked the feed to continue after a stored row */
 };
 
 /* Appends a line with its LF. */

@@ -37,6 +37,9 @@ struct sc_status {
 	uint64_t restarts;   /* consecutive ones, each soon after a start that ended badly */
 	uint64_t refused, unmapped, gaps; /* since the log was created */
 	uint64_t gap_us, unchecked_us;    /* the last gap; the last failure of a useless --sequence */
+	uint64_t has_standby, switches;   /* this run keeps a standby connection; its switches to it */
+	uint64_t unready_us;              /* since when that is not ready, or 0 */
+	uint64_t has_refusal;             /* the feed has refused one of the subscriptions */
 	/* A consumer, which also has started_us, end and restarts; see log/report/jobs.h. */
 	uint64_t finished, set_aside, retired;
 	char skip_file[1024]; /* in which a local one last set rows aside */
