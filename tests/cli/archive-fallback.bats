@@ -1,0 +1,64 @@
+#!/usr/bin/env bats
+# The copies that remain usable when another one is damaged, missing or outdated.
+# shellcheck disable=SC2154 # bats and the helpers set the variables
+
+load ../lib/common
+load damage
+load replication
+
+teardown() { sc_teardown; }
+
+@test "smaller objects stand in for a damaged compacted one on both sides of an offset gap" {
+	damage_setup
+	add 1 3
+	add 4 6
+	rm -r t
+	sc-log restore t -A A
+	add 7 9
+	sc-seal t --compact
+	flip "$(segment A/t 1)"
+	add 10 12 --keep-rows 1 # the repair uploads the compacted segment
+	compacted=$(segment A/t 1)
+	[[ $compacted == *$((9 + 2 ** 20)).* ]]
+	flip "$compacted"
+	for log in t A/t; do
+		run -0 --separate-stderr sc-catchup "$log" --from 4 --payload
+		equal "$output" "$(seq 4 12)"
+		[[ $stderr == *'from another object'* ]]
+	done
+}
+
+@test "a follower is advised to scrub only if the owner of an older archive accepts a loss" {
+	replication_setup
+	mkdir A
+	rows 1 3 | lead a --create
+	sc-seal a/t -A A --force
+	cp -a A older
+	rows 4 6 | lead a
+	update b
+	sc-seal a/t -A A --force
+	sc-seal b/t -A A --force --keep-local 1B
+	rm -r A
+	mv older A
+	run -65 sc-seal b/t -A A
+	[[ $output == *"on the archive's owner; if that accepts a loss, then"*'--scrub 0 here'* ]]
+	sc-seal a/t -A A
+	sc-seal b/t -A A
+}
+
+@test "an object that is put back after its loss was accepted expires only once the log is repaired" {
+	damage_setup
+	three
+	object=$(segment A/t 1001)
+	mv "$object" intact
+	rm "$(segment t 1001)"
+	run -1 sc-log reindex t
+	sc-seal t -A A --accept-loss
+	mv intact "$object"
+	sc-seal t -A A --keep-archive 1B --scrub none
+	[[ -e $object ]]
+	sc-seal t -A A --scrub 0
+	sc-seal t -A A --keep-archive 1B
+	[[ ! -e $object ]]
+	has_rows t 3000
+}
