@@ -92,3 +92,18 @@ teardown() { sc_teardown; }
 	done
 	same <(seq -f '[%g,1600000000500000,{"a": "b: c"}]' 4) <(sc-log read LOG --times)
 }
+
+@test "an import that stops quotes the line, and its advice stores each row once" {
+	for bad in '[null,"1704099603",pong]' '[null,"noon",3]' "[null,\"1704099603\",{\"cut\":\"$(printf 'é%.0s' {1..200})]"; do
+		rm -rf first second bad
+		printf '%s\n' '[null,"1704099601",1]' '[null,"1704099602",2]' "$bad" '[null,"1704099604",4]' >in
+		run -65 sc-log append -q --create --mirror first <in
+		[[ $output == *"'${bad:0:26}"*'the earlier rows are stored, so begin again with a new log'* ]]
+		prints <(seq 2) sc-log read --payload first
+		run -1 sc-log append -q --create --mirror --skip-bad bad second <in
+		[[ $output != *'new log'* ]]
+		prints <(printf '%s\n' 1 2 4) sc-log read --payload second
+	done
+	run -65 sc-log append --create --mirror third <bad
+	[[ $output == *"é...'"* && $output != *'new log'* ]]
+}

@@ -1,7 +1,10 @@
 /* intake_unwrap.c: decides whether a line is a row, or a row with its offset and time. */
+#include <stdio.h>
+
 #include "log/intake/intake_internal.h"
 
 #define TRIED "cannot append"
+#define QUOTED_BYTES 80
 
 static bool is_import(enum sc_line_form form, const struct sc_line_parts *parts)
 {
@@ -90,6 +93,44 @@ static int read_required(const struct sc_intake *in, struct sc_span text,
 	return has_time ? sc_intake_parse_time(parts, ret_us, in->err) : 0;
 }
 
+/* An import is often sorted, so a line's number does not help to find it. */
+static void quote_line(struct sc_span text, struct sc_err *err)
+{
+	const struct sc_err cause = *err;
+	size_t len = text.len < QUOTED_BYTES ? text.len : QUOTED_BYTES;
+
+	while (len > 0 && len < text.len && (text.data[len] & 0xc0) == 0x80)
+		len--; /* to the start of a UTF-8 character */
+	sc_err_set(err, cause.code, cause.tried, "%s: '%.*s%s'", cause.reason, (int)len, text.data,
+		   len < text.len ? "..." : "");
+	sc_err_next(err, "%s", cause.next);
+}
+
+/* An import has no offsets by which a second run could skip the rows of the first. */
+static void advise_new_log(struct sc_err *err)
+{
+	char remedy[sizeof(err->next)];
+
+	snprintf(remedy, sizeof(remedy), "%s",
+		 err->next[0] ? err->next : "fix the line, or add --skip-bad FILE");
+	sc_err_next(err,
+		    "%s; the earlier rows are stored, so begin again with a new log to avoid "
+		    "duplicates",
+		    remedy);
+}
+
+static int refuse(const struct sc_intake *in, struct sc_span text)
+{
+	const bool has_imported = in->mirror == SC_MIRROR_IMPORT;
+	const bool ends_run = in->o->bad_fd < 0 && !in->o->keep;
+
+	if (has_imported || (in->o->mirror && sc_span_starts(text, SC_SPAN("[null,"))))
+		quote_line(text, in->err);
+	if (has_imported && ends_run)
+		advise_new_log(in->err);
+	return SC_E_DATA;
+}
+
 int sc_intake_unwrap(struct sc_intake *in, bool has_schema, uint64_t number,
 		     struct sc_line_parts *parts, struct sc_batch_row *row)
 {
@@ -97,7 +138,7 @@ int sc_intake_unwrap(struct sc_intake *in, bool has_schema, uint64_t number,
 
 	if (in->o->pairs == SC_PAIRS_ALWAYS) {
 		if (read_required(in, row->json, parts, &time_us) < 0)
-			return SC_E_DATA;
+			return refuse(in, row->json);
 	} else if (in->o->pairs == SC_PAIRS_NEVER || row->json.data[0] != '[') {
 		return 0;
 	} else if (!is_implied_pair(in, has_schema, row->json, parts)) {
