@@ -10,6 +10,7 @@
 #include "base/file.h"
 #include "base/thread.h"
 #include "capture/ledger.h"
+#include "log/pending.h"
 
 #define TRIED "cannot start appending"
 #define PIPE_BYTES (1 << 20)
@@ -43,15 +44,18 @@ static int append(struct sc_feed_writer *w, struct sc_intake_options *in)
 {
 	struct sc_log_state state;
 	struct sc_err ignored;
-	int rc = sc_log_state(w->appender.log, &state, &w->err);
+	int pending_fd, rc = sc_log_state(w->appender.log, &state, &w->err);
 
 	if (rc < 0)
 		return rc;
 	in->if_next = w->o.exclusive ? state.next_offset : 0;
+	pending_fd = sc_pending_announce(w->o.store.path,
+					 w->o.has_arrivals ? w->o.store.commit_interval_ms : 0);
 	sc_ledger_start(&w->ledger);
 	w->ready = true;
 	(void)eventfd_write(w->ready_fd, 1);
 	rc = sc_intake_run(&w->appender.log, in, &w->result, &w->err);
+	sc_close(&pending_fd);
 	if (sc_ledger_flush(&w->ledger, rc < 0 ? &ignored : &w->err) < 0 && rc == 0)
 		rc = w->err.code;
 	if (rc != SC_E_REFUSED || !in->if_next ||

@@ -10,6 +10,7 @@
 #include "cast/wire/greeting.h"
 #include "cast/writer.h"
 #include "net/ws/frame.h"
+#include "log/pending.h"
 
 /* Rows in the archive are counted by their distance: to look would be to ask it. */
 int64_t sc_stream_count_from(const struct sc_stream *s, uint64_t offset)
@@ -237,11 +238,13 @@ static void limit_lookup(struct sc_lookup *lookup, uint64_t floor)
 	lookup->older = floor > 1;
 }
 
-/* The clock was read before the log's end, so later rows have later times. */
+/* The clock was read before the log's end, so later rows have later times, unless they are pending. */
 static void confirm_times(const struct sc_subscriber *sub, struct sc_greeting *g)
 {
 	g->sc_times = sub->requested_us != 0;
 	g->sc_now_us = sub->requested_us;
+	if (g->sc_times && sub->stream->log)
+		g->sc_pending_ms = sc_pending_ms(sc_log_path(sub->stream->log));
 }
 
 int sc_subscriber_begin(struct sc_subscriber *sub, const struct sc_feed_info *archive,

@@ -9,6 +9,7 @@
 #include "base/thread.h"
 #include "cast/wire/target.h"
 #include "cast/writer_internal.h"
+#include "log/pending.h"
 
 #define TEXT_KEEP (256u << 10) /* an idle writer frees a larger batch */
 #define IDLE_MS 100
@@ -107,6 +108,7 @@ int sc_writer_open(const char *log_path, struct sc_replication *replication,
 	if (!w)
 		return sc_err_nomem(err, "cannot start the writer");
 	w->replication = replication;
+	w->pending_fd = -1;
 	w->wake = wake;
 	w->arg = arg;
 	pthread_mutex_init(&w->lock, NULL);
@@ -126,6 +128,8 @@ int sc_writer_open(const char *log_path, struct sc_replication *replication,
 
 void sc_writer_set_interval(struct sc_writer *w, int64_t interval_ms)
 {
+	if (w->pending_fd < 0)
+		w->pending_fd = sc_pending_announce(w->path, interval_ms);
 	pthread_mutex_lock(&w->lock);
 	w->interval.length_ms = interval_ms;
 	pthread_mutex_unlock(&w->lock);
@@ -186,6 +190,7 @@ void sc_writer_close(struct sc_writer *w)
 		release(r->publisher);
 		request_free(r);
 	}
+	sc_close(&w->pending_fd);
 	request_free(w->given);
 	sc_log_close(w->log);
 	sc_batch_done(&w->batch);

@@ -59,6 +59,7 @@ struct sc_writer {
 	struct list queue, done;
 	bool stop;
 	struct sc_interval interval; /* only the loop sets its length */
+	int pending_fd;              /* announces it to readers */
 	bool busy;                   /* a request is not yet in `done` */
 	bool urgent;                 /* the queue does not wait for it */
 	struct sc_writer_stats stats;

@@ -63,7 +63,8 @@ int sc_history_last(struct sc_history *history, uint64_t count, uint64_t *ret_fr
 
 /*
  * Both for SELECTION. With --last, concurrent appends can make the range longer than requested, but
- * never shorter. SC_E_DATA: it would begin at the log's first row, and files before that are lost.
+ * never shorter. Otherwise it waits for the rows of a period that has just ended (log/pending.h).
+ * SC_E_DATA: it would begin at the log's first row, and files before that are lost.
  */
 int sc_history_select(struct sc_history *history, const struct sc_selection *selection, bool follow,
 		      uint64_t *ret_from, uint64_t *ret_end, struct sc_err *err);

@@ -1,10 +1,15 @@
 /* history_range.c: resolving times and row counts to offsets, across a log and its archive. */
 #include "history/history_internal.h"
 
+#include <poll.h>
 #include <sys/param.h>
 
+#include "base/clock.h"
+#include "log/pending.h"
 #include "log/seal/damage.h"
 #include "history/survey.h"
+
+#define PENDING_POLL_MS 10
 
 /*
  * The first offset appended at or after WHEN, when that may lie below the log's first row: of the
@@ -161,6 +166,30 @@ int sc_history_last(struct sc_history *h, uint64_t count, uint64_t *ret_from, st
 	return archived_row(h, count < all ? all - count : 0, ret_from, err);
 }
 
+/* Whether RANGE has ended, but a writer with a commit interval may still hold rows of it. */
+static bool has_pending_rows(struct sc_log *log, const struct sc_range *range)
+{
+	const int64_t now_us = sc_wall_us();
+	struct sc_log_state state;
+
+	if (!range->until_given || range->until_us > now_us || sc_log_state(log, &state, NULL) < 0)
+		return false;
+	if (state.last_us >= range->until_us || (range->to_given && range->to < state.next_offset))
+		return false;
+	return range->until_us > now_us - sc_pending_ms(sc_log_path(log)) * 1000;
+}
+
+static void await_pending_rows(struct sc_history *h, const struct sc_range *range)
+{
+	const struct sc_store_settings *settings = h->settings;
+
+	while (has_pending_rows(h->log, range)) {
+		if (settings && settings->stop && settings->stop(settings->stop_arg))
+			return;
+		poll(NULL, 0, PENDING_POLL_MS);
+	}
+}
+
 int sc_history_select(struct sc_history *h, const struct sc_selection *selection, bool follow,
 		      uint64_t *ret_from, uint64_t *ret_end, struct sc_err *err)
 {
@@ -171,6 +200,8 @@ int sc_history_select(struct sc_history *h, const struct sc_selection *selection
 	if (selection->last) {
 		range.from_given = true;
 		rc = sc_history_last(h, (uint64_t)selection->last, &range.from, err);
+	} else if (h->log && !follow) {
+		await_pending_rows(h, &range);
 	}
 	if (rc == 0)
 		rc = sc_history_range(h, &range, follow, ret_from, ret_end, err);

@@ -4,6 +4,9 @@
 #include <stdio.h>
 #include <string.h>
 
+/* A row that arrived before --until is visible after the longest --commit-interval and a sync. */
+#define UNTIL_GRACE_MS 6000
+
 static const char *start_option(const struct sc_query *q)
 {
 	return q->o.last ? "--last" : "--since";
@@ -88,6 +91,16 @@ static int read_lookup(struct sc_query *q, const struct sc_greeting *g, struct s
 	return 0;
 }
 
+/* How much longer a writer may hold rows from before --until, which has passed. */
+static int64_t pending_left_ms(const struct sc_query *q, const struct sc_greeting *g)
+{
+	const int64_t passed_ms = g->sc_now_us / 1000 - q->o.range.until_us / 1000;
+
+	if (q->o.latest) /* it would print them as live rows, and so repeat their keys */
+		return 0;
+	return g->sc_pending_ms > passed_ms ? g->sc_pending_ms - passed_ms : 0;
+}
+
 int sc_query_greeting(struct sc_query *q, const struct sc_greeting *g, struct sc_err *err)
 {
 	const struct sc_range *range = &q->o.range;
@@ -106,10 +119,12 @@ int sc_query_greeting(struct sc_query *q, const struct sc_greeting *g, struct sc
 	if (g->sc_now_us <= 0)
 		return g->durable ? unsupported(q, err) : no_log("--until", err);
 	if (range->until_us > g->sc_now_us) {
-		q->until_ms = (range->until_us - g->sc_now_us) / 1000 + 1;
+		q->until_ms = (range->until_us - g->sc_now_us) / 1000 + 1 + UNTIL_GRACE_MS;
 	} else {
 		q->elapsed = true;
-		sc_session_end_at(q->session, g->end_offset);
+		q->until_ms = pending_left_ms(q, g);
+		if (!q->until_ms)
+			sc_session_end_at(q->session, g->end_offset);
 	}
 	return 0;
 }

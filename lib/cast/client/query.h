@@ -28,7 +28,7 @@ struct sc_query {
 	bool early;               /* --since is in the future, and no row has reached it */
 	bool plain;               /* the server refused sc_times */
 	bool elapsed;             /* at the last greeting, no new row could be in the range */
-	int64_t until_ms;         /* from the last greeting to --until; 0 = past or unknown */
+	int64_t until_ms;         /* from then until all rows before --until are stored; 0 = past or unknown */
 };
 
 /* RESUMES: a cursor gave the session its start, so --since and --last do not apply. */

@@ -12,8 +12,6 @@
 #include "pipe/protocol.h"
 #include "net/url.h"
 
-/* A row that arrived before --until is visible after the longest --commit-interval and a sync. */
-#define UNTIL_GRACE_MS 6000
 #define UNTIL_PAUSED_MS 1000
 #define UNTIL_MAX_MS 86400000 /* then the server's clock is read again */
 
@@ -304,8 +302,7 @@ static void await_until(struct subscription *s)
 	int64_t ms = s->query.until_ms;
 
 	if (ms)
-		sc_timer_start(s->until_timer,
-			       ms < UNTIL_MAX_MS ? ms + UNTIL_GRACE_MS : UNTIL_MAX_MS);
+		sc_timer_start(s->until_timer, ms < UNTIL_MAX_MS ? ms : UNTIL_MAX_MS);
 }
 
 /* RC is the result of a greeting. False: it was rejected, and this server or the run is over. */

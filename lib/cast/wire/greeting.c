@@ -73,6 +73,8 @@ int sc_greeting_build(const struct sc_greeting *g, struct sc_bytes *out)
 		sc_jsonw_bool(&w, "sc_times", true);
 	if (g->sc_now_us)
 		sc_jsonw_i64(&w, "sc_now", g->sc_now_us);
+	if (g->sc_pending_ms)
+		sc_jsonw_i64(&w, "sc_pending_ms", g->sc_pending_ms);
 	if (g->sc_start)
 		sc_jsonw_u64(&w, "sc_start", g->sc_start);
 	if (g->has_older)
@@ -201,6 +203,7 @@ int sc_greeting_parse(struct sc_span text, struct sc_bytes *store, struct sc_gre
 	sc_json_get_u64(&value, "sc_last", &g.sc_last);
 	g.sc_times = sc_json_get_true(&value, "sc_times");
 	sc_json_get_i64(&value, "sc_now", &g.sc_now_us);
+	sc_json_get_i64(&value, "sc_pending_ms", &g.sc_pending_ms);
 	sc_json_get_u64(&value, "sc_start", &g.sc_start);
 	g.has_older = sc_json_get_u64(&value, "sc_older", &g.sc_older);
 	g.durable = sc_json_get_true(&value, "durable");

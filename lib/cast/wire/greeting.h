@@ -43,6 +43,7 @@ struct sc_greeting {
 	/* ours, only on request: sc-wire(7), TIMES and LOOKUPS */
 	bool sc_times, has_older;
 	int64_t sc_now_us;          /* 0 = no key */
+	int64_t sc_pending_ms;      /* 0 = no key */
 	uint64_t sc_start;          /* 0 = no key */
 	uint64_t sc_older;
 	/* ours, the last key, for a connection that named a producer (else it is not there): what

@@ -14,6 +14,7 @@
 #include "json/tail.h"
 #include "log/intake/intake_internal.h"
 #include "log/report/side.h"
+#include "log/pending.h"
 
 #define READ_CHUNK (256u << 10)
 #define PORTABLE_BYTES ((1u << 20) - 24) /* a message whose line fits in 1 MiB */
@@ -653,6 +654,7 @@ int sc_intake_run(struct sc_log **log, const struct sc_intake_options *options,
 		  struct sc_intake_result *ret_result, struct sc_err *err)
 {
 	struct sc_intake in = { .log = log, .o = options, .result = ret_result, .err = err };
+	int pending_fd = sc_pending_announce(sc_log_path(*log), options->interval_ms);
 	int rc;
 
 	memset(ret_result, 0, sizeof(*ret_result));
@@ -675,5 +677,6 @@ int sc_intake_run(struct sc_log **log, const struct sc_intake_options *options,
 		rc = in.err->code;
 	}
 	sc_intake_done(&in);
+	sc_close(&pending_fd);
 	return rc;
 }
