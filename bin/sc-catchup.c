@@ -5,6 +5,7 @@
 #include "cli/meter.h"
 #include "cli/program.h"
 #include "cli/stop.h"
+#include "history/outages.h"
 #include "history/verify.h"
 #include "log/directory.h"
 #include "pipe/local.h"
@@ -231,6 +232,8 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 		rc = say_end(o, &local.replay.sources[i], err);
 	if (rc == 0) /* also of no row there is a hash */
 		rc = o->verify ? verify(o, local.replay.sources, err) : sc_local_run(&local, err);
+	if (rc >= 0 && !o->verify && !sc_stop_signal())
+		sc_history_warn_of_outages(&local.replay, o->consumer.cursor != NULL);
 	return sc_local_close(&local, rc, err);
 }
 

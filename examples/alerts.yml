@@ -68,7 +68,7 @@ groups:
         for: 1m
         labels: {severity: '{{ or $labels.severity "critical" }}'}
         annotations:
-          summary: "The capture of {{ $labels.stream }} is not running, cannot connect or was restarted after a failure"
+          summary: "The capture of {{ $labels.stream }} is not recording, was restarted after a failure, or lacks a subscription or its standby connection"
           description: The status page and sc-log check give the reason.
 
       - alert: ScRowsSetAside

@@ -277,9 +277,10 @@ static void print_outage(const struct sc_outage *o)
 	char began[SC_TIME_TEXT];
 
 	sc_time_text(o->began_us, began);
-	printf("             %s at %s for %s, before offset %llu%s", o->kind, began,
+	printf("             %s at %s for %s, before offset %llu%s%s", o->kind, began,
 	       SC_DURATION(((o->ended_us ? o->ended_us : sc_wall_us()) - o->began_us) / 1000),
-	       (unsigned long long)o->next_offset, o->reason[0] ? ": " : "");
+	       (unsigned long long)o->next_offset, o->resumed ? " (resumed)" : "",
+	       o->reason[0] ? ": " : "");
 	print_inline(stdout, o->reason, 0);
 	putchar('\n');
 }
@@ -352,15 +353,18 @@ static void put_health(struct sc_log *log, struct sc_jsonw *w)
 	sc_jsonw_str(w, "health", read_health(log, &health));
 	sc_health_put(&health, w);
 	sc_jsonw_end(w);
+	recording_put(log, &health, w);
 	sc_health_done(&health);
 }
 
 static void print_health(struct sc_log *log)
 {
 	struct sc_health health = { .retired = false };
+	const char *level = read_health(log, &health);
 
+	recording_print(log, &health);
 	sc_health_each_consumer(log, print_consumer, NULL);
-	printf("health       %s\n", read_health(log, &health));
+	printf("health       %s\n", level);
 	for (int i = 0; i < SC_PROBLEM_COUNT; i++) {
 		if (!health.problems[i])
 			continue;

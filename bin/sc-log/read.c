@@ -2,6 +2,7 @@
 #include <unistd.h>
 
 #include "archive/holdings.h"
+#include "history/outages.h"
 #include "pipe/local.h"
 #include "sc-log.h"
 
@@ -151,6 +152,8 @@ static int print_rows(struct read_opts o, const char *path, struct sc_err *err)
 		rc = position(&o, &local, err);
 	if (rc == 0)
 		rc = sc_local_run(&local, err);
+	if (rc >= 0 && !sc_stop_signal())
+		sc_history_warn_of_outages(&local.replay, o.consumer.cursor != NULL);
 	return sc_local_close(&local, rc, err);
 }
 

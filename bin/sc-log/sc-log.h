@@ -171,4 +171,9 @@ void report_begin(struct sc_intake_options *in);
 int report_end(const struct sc_intake_options *in, const struct sc_intake_result *result, int rc,
 	       struct sc_err *err);
 
+/* recording.c */
+struct sc_health;
+void recording_put(struct sc_log *log, const struct sc_health *health, struct sc_jsonw *w);
+void recording_print(struct sc_log *log, const struct sc_health *health);
+
 #endif

@@ -319,7 +319,7 @@ static int add_outage(struct sc_ledger *l, struct sc_outage *outage, struct sc_b
 
 	if (!outage->began_us)
 		outage->began_us = MIN(l->deaf_us, outage->ended_us);
-	if (!strcmp(outage->kind, "gap") || !strcmp(outage->kind, "reset")) {
+	if (sc_outage_is_gap(outage)) {
 		l->report->status.gaps++;
 		l->report->status.gap_us = (uint64_t)outage->ended_us;
 		l->report->changed = true;

@@ -2,14 +2,17 @@
 #include <inttypes.h>
 #include <sys/param.h>
 
+#include "base/jsonw.h"
 #include "health/exam_internal.h"
 #include "log/report/jobs.h"
+#include "log/report/outages.h"
 #include "log/report/side.h"
 
 #define CONNECT_MS 60000 /* a longer wait is no routine reconnect or restart */
 #define START_MS 10000   /* that a service may take to report */
 #define RESTART_MS 600000
 #define RESTARTS_MAX 3
+#define STANDBY_MS 600000 /* that an active feed may be without a ready standby connection */
 #define RESTART_OR_ACCEPT \
 	"start sc-capture again, or if the recording is over, run: rm %s/" SC_STATUS_DIR \
 	"/" SC_STATUS_CAPTURE
@@ -55,6 +58,25 @@ static bool has_gone_silent(const struct sc_status *c)
 	       !sc_exam_is_within(alive_us, CONNECT_MS);
 }
 
+static void examine_connections(struct sc_exam *e)
+{
+	const struct sc_status *c = &e->h->capture;
+	const bool is_active = sc_exam_is_within(c->heard_us, STANDBY_MS);
+	const int64_t unready_ms = c->unready_us ? sc_exam_ms_since((int64_t)c->unready_us) : 0;
+
+	e->h->standby_is_ready = c->has_standby && !c->unready_us;
+	if (c->has_refusal)
+		sc_exam_add(e, SC_FOUND_SUBSCRIPTION_REFUSED,
+			    "the feed has refused one of the capture's subscriptions; find it in "
+			    "the capture's error output, and remove or correct it");
+	if (is_active && unready_ms > STANDBY_MS)
+		sc_exam_add(e, SC_FOUND_NO_STANDBY,
+			    "the capture has had no ready standby connection for %s, so a "
+			    "disconnect would lose messages; read its error output, and check that "
+			    "the feed allows two connections and sends both the same messages",
+			    SC_DURATION(unready_ms));
+}
+
 static void examine_running(struct sc_exam *e)
 {
 	const struct sc_status *c = &e->h->capture;
@@ -69,6 +91,20 @@ static void examine_running(struct sc_exam *e)
 			    "the capture has had no connection for %s%s%s; check its URL, its "
 			    "login and the network",
 			    SC_DURATION(waited_ms), colon(c), c->text);
+	else if (c->end == SC_CAPTURE_UNFINISHED)
+		examine_connections(e);
+}
+
+static void examine_false_start(struct sc_exam *e)
+{
+	const struct sc_status *c = &e->h->capture;
+
+	if (c->end == SC_CAPTURE_FAILED && sc_exam_is_within(c->updated_us, SC_HEALTH_RECENT_MS))
+		sc_exam_add(
+			e, SC_FOUND_FALSE_START,
+			"the capture failed %s ago, before its first row%s%s; " RESTART_OR_ACCEPT,
+			SC_DURATION(sc_exam_ms_since((int64_t)c->updated_us)), colon(c), c->text,
+			SC_WORD(e->path));
 }
 
 static void examine_ended(struct sc_exam *e)
@@ -83,6 +119,8 @@ static void examine_ended(struct sc_exam *e)
 			    "the capture's service is not running%s%s; start it and read its "
 			    "errors, or remove %s/" SC_SERVICE_MARK,
 			    colon(c), c->text, SC_WORD(e->path));
+	else if (sc_outages_is_false_start(e->log, c))
+		examine_false_start(e);
 	else if (c->end == SC_CAPTURE_FAILED)
 		sc_exam_add(e, SC_FOUND_CAPTURE,
 			    "the capture failed %s ago%s%s; " RESTART_OR_ACCEPT,
@@ -132,4 +170,14 @@ void sc_exam_capture(struct sc_exam *e)
 	if (!e->h->retired)
 		examine_process(e, runs);
 	examine_gaps(e);
+}
+
+void sc_health_put_standby(const struct sc_health *health, struct sc_jsonw *w)
+{
+	if (!health->capture.has_standby)
+		return;
+	sc_jsonw_object(w, "standby_connection");
+	sc_jsonw_bool(w, "ready", health->standby_is_ready);
+	sc_jsonw_u64(w, "switches", health->capture.switches);
+	sc_jsonw_end(w);
 }

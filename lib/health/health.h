@@ -57,6 +57,7 @@ struct sc_health {
 	struct sc_log_state state;
 	struct sc_archive_status archive; /* without one, every row is unarchived */
 	struct sc_status capture;
+	bool standby_is_ready; /* the capture runs, and could switch to its standby connection */
 	bool retired, clock_jumped;
 	bool archive_hangs; /* so it is described only as the log records it */
 	int64_t age_ms, unarchived_ms;
@@ -78,6 +79,8 @@ struct sc_jsonw;
 void sc_health_put(const struct sc_health *health, struct sc_jsonw *w);
 void sc_health_put_problem(struct sc_jsonw *w, const char *kind,
 			   const char *reason); /* a critical one */
+/* The object "standby_connection", if the last run of the capture was to keep one. */
+void sc_health_put_standby(const struct sc_health *health, struct sc_jsonw *w);
 
 /* In its two largest units, as in "5m2s". */
 #define SC_DURATION_SIZE 32

@@ -13,8 +13,6 @@
 #include "log/meta.h"
 #include "log/report/outages.h"
 
-#define DAY_US INT64_C(86400000000)
-#define MONTH_US (30 * DAY_US)
 #define RESOLUTION 400 /* spans that are closer than this fraction of a window are joined */
 #define LISTED_MAX 20U /* events of each type */
 #define KEY_BYTES_MAX 100U
@@ -46,7 +44,7 @@ static int add(struct timeline *t, enum type type, struct sc_outage event)
 	/* The clock may have been set back since the event, or during it. */
 	event.ended_us = event.ended_us ? MIN(event.ended_us, t->now_us) : t->now_us;
 	event.began_us = MIN(event.began_us, event.ended_us);
-	if (event.ended_us < t->now_us - MONTH_US) {
+	if (event.ended_us < t->now_us - SC_TIMELINE_MONTH_US) {
 		if (type == OUTAGE)
 			t->older = event;
 		return 0;
@@ -64,13 +62,14 @@ static void know_nothing(struct timeline *t, const char *reason)
 }
 
 /* Unless a working capture is seen here, only the rows show that somebody was listening. */
-static int64_t known_until_us(const struct timeline *t)
+int64_t sc_timeline_known_until_us(const struct sc_log *log, const struct sc_health *health,
+				   int64_t now_us)
 {
-	bool is_working = sc_status_is_held(sc_log_path(t->log), SC_STATUS_CAPTURE) &&
-			  t->health->capture.updated_us &&
-			  t->health->levels[SC_PROBLEM_CAPTURE] != SC_HEALTH_CRITICAL;
+	bool is_working = sc_status_is_held(sc_log_path(log), SC_STATUS_CAPTURE) &&
+			  health->capture.updated_us &&
+			  health->levels[SC_PROBLEM_CAPTURE] != SC_HEALTH_CRITICAL;
 
-	return is_working ? t->now_us : MIN(t->health->state.last_us, t->now_us);
+	return is_working ? now_us : MIN(health->state.last_us, now_us);
 }
 
 /* Every capture begins with an outage, so the first line shows since when they are recorded. */
@@ -81,22 +80,17 @@ static int read_outages(struct timeline *t)
 	struct sc_outage outage;
 	int rc = 0;
 
-	t->known_until_us = known_until_us(t);
+	t->known_until_us = sc_timeline_known_until_us(t->log, t->health, t->now_us);
 	t->unknown = "Outages are known only for periods in which sc-capture --log recorded them.";
-	for (struct sc_span rest = sc_bytes_span(&t->outages); rc == 0 && rest.len;) {
-		bool is_gap;
-
-		if (!sc_outage_parse(sc_span_split(&rest, '\n'), &outage) ||
-		    !strcmp(outage.kind, SC_LOSS_KIND))
-			continue;
+	for (struct sc_span rest = sc_bytes_span(&t->outages);
+	     rc == 0 && sc_outages_next(&rest, &outage);) {
 		if (!outage.ended_us && t->health->retired)
 			continue;
 		if (!t->known_us)
 			t->known_us = outage.began_us;
 		if (!outage.ended_us)
 			t->known_until_us = t->now_us;
-		is_gap = !strcmp(outage.kind, "gap") || !strcmp(outage.kind, "reset");
-		rc = add(t, is_gap ? GAP : OUTAGE, outage);
+		rc = add(t, sc_outage_is_gap(&outage) ? GAP : OUTAGE, outage);
 	}
 	if (!is_intact)
 		know_nothing(t, SC_OUTAGES_FILE " is damaged or unreadable; run sc-log check.");
@@ -241,6 +235,8 @@ static void put_event(struct sc_jsonw *w, enum type type, const struct sc_outage
 	sc_jsonw_str(w, "offsets", offsets);
 	sc_jsonw_span_or_null(w, "key", sc_utf8_truncate(event->key, KEY_BYTES_MAX));
 	sc_jsonw_str(w, "reason", event->reason);
+	if (event->resumed)
+		sc_jsonw_bool(w, "resumed", true);
 	sc_jsonw_end(w);
 }
 
@@ -256,8 +252,8 @@ static int put(const struct timeline *t, struct sc_bytes *out)
 		sc_jsonw_null(&w, "known");
 	sc_jsonw_str(&w, "unknown", t->unknown);
 	sc_jsonw_array(&w, "windows");
-	put_window(&w, t, DAY_US);
-	put_window(&w, t, MONTH_US);
+	put_window(&w, t, SC_TIMELINE_DAY_US);
+	put_window(&w, t, SC_TIMELINE_MONTH_US);
 	sc_jsonw_end(&w);
 	sc_jsonw_array(&w, "events");
 	for (enum type type = 0; type < TYPES; type++) {

@@ -1,5 +1,5 @@
 /* outages.c: the outages of a log or an archive, as a view. */
-#include "archive/outages.h"
+#include "history/outages.h"
 #include "log/report/outages.h"
 #include "sql/sql_internal.h"
 
@@ -8,20 +8,6 @@
 	"[{\"kind\":\"VARCHAR\",\"began\":\"TIMESTAMPTZ\",\"ended\":\"TIMESTAMPTZ\"," \
 	"\"next_offset\":\"UBIGINT\",\"last_offset\":\"UBIGINT\",\"key\":\"JSON\",\"reason\":" \
 	"\"VARCHAR\"}]"
-
-/* A replica that was created later than its log has only the later ones itself. */
-static int read_lines(struct sc_sql_view *view, struct sc_bytes *lines, struct sc_err *err)
-{
-	struct sc_log *log = sc_history_log(view->history);
-	struct sc_archive *archive = NULL;
-	int rc = log && !sc_log_store(log) ? 0 : sc_history_archive(view->history, &archive, err);
-
-	if (rc == 0 && archive)
-		rc = sc_archive_outages_get(archive, lines, err);
-	if (rc == 0)
-		rc = log ? sc_outages_read(log, lines, err) : sc_outages_normalize(lines, err);
-	return rc > 0 ? sc_outages_describe_damage(sc_history_name(view->history), err) : rc;
-}
 
 /* It is in a schema that is searched last, so a query may use the name for a table of its own. */
 int sc_sql_outages_define(struct sc_sql_view *view, const char *query, struct sc_err *err)
@@ -37,7 +23,7 @@ int sc_sql_outages_define(struct sc_sql_view *view, const char *query, struct sc
 	for (size_t i = 0; i < view->sql->options->input_count; i++)
 		if (!strcasecmp(view->sql->options->inputs[i].name, name))
 			return 0;
-	rc = read_lines(view, &lines, err);
+	rc = sc_history_outages(view->history, &lines, err);
 	for (size_t i = 0; i < lines.len; i++)
 		if (lines.data[i] == '\n')
 			lines.data[i] = i + 1 < lines.len ? ',' : ' ';

@@ -16,8 +16,10 @@ struct reading {
 	struct sc_stream_stats stream;
 	struct sc_writer_stats writer;
 	struct sc_storage storage;
-	uint64_t lag_rows, age_us, unreadable, archive_failing, damaged, clock_jumped;
+	uint64_t lag_rows, age_us, unreadable, archive_failing, damaged, clock_jumped,
+		standby_ready;
 	bool always, has_stats, has_writer, has_age, has_disk, has_archive_size, has_capture;
+	bool has_standby;
 };
 
 /* A name that ends in "_seconds" has a value in microseconds. */
@@ -94,6 +96,10 @@ static const struct stream_metric stream_metrics[] = {
 	  IF(has_capture, storage.health.capture.unmapped) },
 	{ "stream_feed_gaps_total", "Times that its capture missed messages.",
 	  IF(has_capture, storage.health.capture.gaps) },
+	{ "stream_standby_connection_ready", "1 while its capture has a ready standby connection.",
+	  IF(has_standby, standby_ready) },
+	{ "stream_connection_switches_total", "Switches of its capture to the standby connection.",
+	  IF(has_standby, storage.health.capture.switches) },
 	{ "stream_unreadable", "1 if the state of the log cannot be read.",
 	  IF(always, unreadable) },
 	{ "stream_disk_size_bytes", "Size of the log's file system.",
@@ -153,11 +159,13 @@ static void read_stream(const struct sc_host *host, struct reading *r)
 		.archive_failing = host->storage.archive.problem != SC_CAUSE_NONE,
 		.damaged = host->storage.health.problems[SC_PROBLEM_DAMAGE] != NULL,
 		.clock_jumped = host->storage.health.clock_jumped,
+		.standby_ready = host->storage.health.standby_is_ready,
 		.always = true,
 		.has_writer = host->writer != NULL,
 		.has_age = !host->storage.health.retired, /* its silence must raise no alert */
 		.has_disk = host->storage.health.disk_bytes != 0,
 		.has_capture = host->storage.health.capture.updated_us != 0,
+		.has_standby = host->storage.health.capture.has_standby != 0,
 		.has_archive_size = host->storage.archive.bytes != 0,
 	};
 	r->has_stats = sc_stream_stats(host->stream, &r->stream, NULL) == 0;

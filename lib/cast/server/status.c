@@ -104,6 +104,7 @@ static void put_summary(struct sc_jsonw *w, const struct sc_host *host)
 	sc_jsonw_u64(w, "lag_rows", activity.lag_rows);
 	sc_consumers_stats(host, w);
 	sc_survey_problems(host, w);
+	sc_health_put_standby(&storage->health, w);
 	if (storage->health.retired)
 		sc_jsonw_bool(w, "retired", true);
 	if (storage->known) {

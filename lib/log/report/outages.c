@@ -126,7 +126,7 @@ int sc_outages_check(const struct sc_log *log, struct sc_span text, struct sc_er
 bool sc_outage_parse(struct sc_span line, struct sc_outage *ret_outage)
 {
 	struct sc_outage o = { .began_us = 0 };
-	struct sc_json root, key, resumed;
+	struct sc_json root, key;
 
 	if (!is_intact(line) || sc_json_scan(line, &root, NULL) < 0 ||
 	    !get_time(&root, "began", &o.began_us))
@@ -136,11 +136,30 @@ bool sc_outage_parse(struct sc_span line, struct sc_outage *ret_outage)
 	sc_json_get_text(&root, "reason", o.reason, sizeof(o.reason));
 	sc_json_get_u64(&root, "next_offset", &o.next_offset);
 	sc_json_get_u64(&root, "last_offset", &o.last_offset);
-	o.resumed = sc_json_get(&root, "resumed", &resumed) && sc_span_is(resumed.text, "true");
+	o.resumed = sc_json_get_true(&root, "resumed");
 	if (sc_json_get(&root, "key", &key))
 		o.key = key.text;
 	*ret_outage = o;
 	return true;
+}
+
+bool sc_outages_next(struct sc_span *lines, struct sc_outage *ret_outage)
+{
+	while (lines->len)
+		if (sc_outage_parse(sc_span_split(lines, '\n'), ret_outage) &&
+		    strcmp(ret_outage->kind, SC_LOSS_KIND) != 0)
+			return true;
+	return false;
+}
+
+bool sc_outage_is_gap(const struct sc_outage *o)
+{
+	return !strcmp(o->kind, "gap") || !strcmp(o->kind, "reset");
+}
+
+bool sc_outage_precedes_log(const struct sc_outage *o)
+{
+	return !strcmp(o->kind, "start") && o->next_offset == 1;
 }
 
 static uint64_t first_dropped(const struct sc_outage *o)
@@ -402,6 +421,33 @@ int64_t sc_outages_deaf_since(struct sc_log *log, const struct sc_status *captur
 	return MIN(since_us, sc_wall_us());
 }
 
+/* A capture stores an outage before its first row. */
+static bool may_have_captured(const struct sc_log *log)
+{
+	struct sc_bytes text = SC_OUTAGES_TEXT;
+	struct sc_outage outage;
+	struct sc_err ignored;
+	const int rc = sc_outages_load(log, &text, &ignored);
+	struct sc_span rest = sc_bytes_span(&text);
+	const bool may_have = rc < 0 || sc_outages_next(&rest, &outage) ||
+			      sc_outages_check(log, sc_bytes_span(&text), &ignored) < 0;
+
+	sc_bytes_done(&text);
+	return may_have;
+}
+
+bool sc_outages_is_false_start(struct sc_log *log, const struct sc_status *capture)
+{
+	const bool has_heard = capture->heard_us > capture->started_us;
+	int64_t appended_us = 0;
+
+	/* The rows of a replicated log may come from the capture of another node. */
+	if (!capture->updated_us || has_heard || sc_log_store(log))
+		return false;
+	(void)sc_log_idle_since(log, &appended_us, NULL);
+	return appended_us > (int64_t)capture->updated_us && !may_have_captured(log);
+}
+
 /* The capture of a replicated log may be on another node. */
 static int put_open(struct sc_log *log, struct sc_bytes *text, struct sc_err *err)
 {
@@ -412,6 +458,8 @@ static int put_open(struct sc_log *log, struct sc_bytes *text, struct sc_err *er
 	int rc;
 
 	if (!capture.updated_us || (runs ? !capture.deaf_us : sc_log_store(log) != NULL))
+		return 0;
+	if (!runs && sc_outages_is_false_start(log, &capture))
 		return 0;
 	if (!runs)
 		open.began_us = sc_outages_deaf_since(log, &capture);

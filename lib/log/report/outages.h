@@ -36,6 +36,12 @@ struct sc_outage {
 int sc_outage_put(const struct sc_outage *outage, struct sc_bytes *out);
 /* False if LINE is damaged. The key borrows from it. */
 bool sc_outage_parse(struct sc_span line, struct sc_outage *ret_outage);
+/* Takes the next outage from LINES, and skips losses and damaged lines. False at the end. */
+bool sc_outages_next(struct sc_span *lines, struct sc_outage *ret_outage);
+/* Whether the feed itself showed that messages are missing. */
+bool sc_outage_is_gap(const struct sc_outage *outage);
+/* Whether it is only the wait for a capture to start, before the log's first row. */
+bool sc_outage_precedes_log(const struct sc_outage *outage);
 /* Orders the lines of TEXT by time, without duplicates. Returns how many damaged ones it removed. */
 int sc_outages_normalize(struct sc_bytes *text, struct sc_err *err);
 
@@ -54,5 +60,7 @@ int sc_outages_describe_damage(const char *place, struct sc_err *err);
 /* When the present outage began, if no capture is listening. */
 struct sc_status;
 int64_t sc_outages_deaf_since(struct sc_log *log, const struct sc_status *capture);
+/* Whether no capture has ever recorded into the log, and another writer has appended since this one ended. */
+bool sc_outages_is_false_start(struct sc_log *log, const struct sc_status *capture);
 
 #endif

@@ -1,0 +1,33 @@
+/*
+ * health/coverage.h: the share of the last day and of the last 30 days that was recorded without an outage.
+ *
+ * Gaps count as outages, and resumed outages as recorded. Rows that were lost later are not considered.
+ *
+ * Errors    none: if the outages cannot be read, nothing is known.
+ * Safety    the thread of the log's handle.
+ * Source    man/sc-log.1, "info".
+ */
+#ifndef SC_HEALTH_COVERAGE_H
+#define SC_HEALTH_COVERAGE_H
+
+#include "health/health.h"
+
+struct sc_share {
+	int64_t window_us;
+	int64_t known_us;   /* the part of it for which outages were recorded; 0: there is no share */
+	int64_t outage_us;  /* of that part; overlapping outages count once */
+	int64_t resumed_us; /* of the rest */
+};
+
+struct sc_coverage {
+	struct sc_share day, month;
+};
+
+/* HEALTH is a reading of LOG, with or without `look`. */
+struct sc_coverage sc_coverage_read(struct sc_log *log, const struct sc_health *health);
+
+/* A JSON number: "100", or rounded down as in "99.999". SHARE must have a known part. */
+#define SC_PERCENT_SIZE 24
+const char *sc_coverage_percent(const struct sc_share *share, char ret_text[SC_PERCENT_SIZE]);
+
+#endif
