@@ -1,10 +1,15 @@
 /*
- * capture/capture_internal.h: the parts of a running capture, from the top. capture.c turns
- * messages into output; source.c prepares each connection, and negotiate.c chooses its request;
- * stream.c splits an HTTP response into messages; rules.c reacts to messages; sender.c
- * writes to the feed, and follow.c watches its files; sequence.c finds gaps, and foreign.c shows it
- * the rows of other writers; identity.c tells the feeds of one log apart; monitor.c writes the metrics
- * and the progress line; listening.c and receipts.c talk to the ledger of --log.
+ * capture/capture_internal.h: the parts of a running capture, which capture.c starts and ends.
+ *
+ * For each connection: connection.c has its client; source.c prepares an attempt, and negotiate.c
+ * chooses its request; stream.c splits an HTTP response into messages; sender.c writes to the feed,
+ * and follow.c watches its files.
+ *
+ * For the capture: rows.c turns messages into output; rules.c reacts to them; sequence.c finds gaps,
+ * and foreign.c shows it the rows of other writers; identity.c tells the feeds of one log apart;
+ * monitor.c writes the metrics and the progress line; listening.c and receipts.c talk to the ledger
+ * of --log.
+ *
  * Each `done` accepts a part that is zeroed or half initialized.
  */
 #ifndef SC_CAPTURE_CAPTURE_INTERNAL_H
@@ -87,11 +92,26 @@ struct sc_feed_stream {
 	bool warned_names;
 };
 
+/* It keeps its place across reconnects. */
+struct sc_feed_connection {
+	struct sc_capture *capture;
+	struct sc_pipe *pipe;               /* the capture's */
+	const struct sc_capture_options *o; /* likewise */
+	const char *url;                    /* as the user gave it, or NULL */
+	struct sc_client *client;
+	struct sc_feed_source source;
+	struct sc_feed_negotiation negotiation;
+	struct sc_feed_stream stream;
+	struct sc_feed_sender sender;
+	struct sc_timer *follow_timer;
+	struct sc_err reconnect; /* why it is to be dropped; code 0: it is not */
+};
+
 struct sc_feed_rules {
 	struct sc_feed_rule *items;
 	size_t count, running; /* the latter is an index */
 	struct sc_bytes scratch;
-	struct sc_err reconnect; /* why this connection is to be dropped; code 0: it is not */
+	struct sc_feed_connection *connection; /* of the current message */
 };
 
 struct sc_feed_sequence {
@@ -136,10 +156,7 @@ struct sc_feed_monitor {
 struct sc_capture {
 	struct sc_pipe pipe; /* first */
 	const struct sc_capture_options *o;
-	struct sc_feed_source source;
-	struct sc_feed_negotiation negotiation;
-	struct sc_feed_stream stream;
-	struct sc_feed_sender sender;
+	struct sc_feed_connection *active; /* whose messages are recorded; `pipe` has its client */
 	struct sc_feed_rules rules;
 	struct sc_feed_monitor monitor;
 	struct sc_feed_sequence sequence;
@@ -152,14 +169,14 @@ struct sc_capture {
 	struct sc_resume resume;
 	struct sc_decoder *decoder;
 	struct sc_mapper *mapper;
-	struct sc_timer *stop_timer, *row_timer, *first_row_timer, *follow_timer;
+	struct sc_timer *stop_timer, *row_timer, *first_row_timer;
 	struct sc_timer *commit_timer; /* while it runs, lines are held back from the writer */
 	struct sc_bytes lines, marks;
 	uint64_t line_count;              /* of the current message, in `lines` */
 	struct sc_client_message message; /* the current one, decoded */
 	uint64_t excess_bytes;            /* of lines added since the output became full */
-	bool active;                      /* this batch restarts the idle timers */
-	bool standby;                     /* the log is not ready for rows */
+	bool had_activity;                /* this batch restarts the idle timers */
+	bool awaits_log;                  /* the log is not ready for rows */
 	bool replayed;                    /* all rows of this message were dropped as a replay */
 	bool no_content;                  /* the server ended the event stream with 204 */
 	bool broken;                      /* no more messages can be turned into lines */
@@ -167,19 +184,30 @@ struct sc_capture {
 	struct sc_capture_result result;
 };
 
-/* Otherwise "{cursor}" is ordinary text, as in a GraphQL query. */
-static inline bool sc_capture_has_cursor(const struct sc_capture *c)
+static inline bool sc_capture_count_reached(const struct sc_capture *c)
 {
-	return c->o->resume.program || c->o->resume.start;
+	return c->o->count && c->result.messages >= c->o->count;
+}
+
+/* Of a local log. A store keeps the interval itself. */
+static inline int64_t sc_capture_interval_ms(const struct sc_capture *c)
+{
+	return c->o->store.path && !c->o->store.store ? c->o->store.commit_interval_ms : 0;
+}
+
+/* Otherwise "{cursor}" is ordinary text, as in a GraphQL query. */
+static inline bool sc_capture_has_cursor(const struct sc_capture_options *o)
+{
+	return o->resume.program || o->resume.start;
 }
 
 /* The feed is server-sent events or JSON Lines. */
-static inline bool sc_capture_is_http(const struct sc_capture *c)
+static inline bool sc_capture_is_http(const struct sc_feed_connection *c)
 {
 	return c->negotiation.request != SC_REQUEST_UPGRADE;
 }
 
-static inline bool sc_capture_is_jsonl(const struct sc_capture *c)
+static inline bool sc_capture_is_jsonl(const struct sc_feed_connection *c)
 {
 	return c->negotiation.format == SC_CLIENT_JSONL || c->negotiation.format == SC_CLIENT_UNDECLARED;
 }
@@ -192,42 +220,59 @@ static inline void sc_capture_report_path(const struct sc_capture *c, const char
 				 p->cursor ? "uses libjq: it reads $cursor" : sc_jq_path(p->jq));
 }
 
-int sc_feed_source_init(struct sc_capture *c, struct sc_err *err);
-void sc_feed_source_done(struct sc_capture *c); /* kills a running command */
-void sc_feed_source_prepare(void *capture);
-int sc_feed_source_header(void *capture, struct sc_span *line, struct sc_err *err);
+void sc_feed_active_opened(struct sc_capture *c, const struct sc_client_opened *opened);
+enum sc_client_next sc_feed_active_ended(struct sc_capture *c, const struct sc_client_ended *ended);
+
+int sc_feed_rows_init(struct sc_capture *c, struct sc_err *err);
+void sc_feed_rows_expect(struct sc_capture *c); /* from a new connection */
+void sc_feed_rows_take(struct sc_capture *c, const struct sc_client_message *message);
+void sc_feed_rows_reject(struct sc_capture *c, const struct sc_err *err); /* a message is lost */
+void sc_feed_rows_flush(struct sc_capture *c); /* after a batch of messages */
+void sc_feed_rows_resume(void *arg);           /* the capture's output has space again */
+void sc_feed_rows_explain(void *arg);
+
+int sc_feed_connection_init(struct sc_feed_connection *c, struct sc_capture *capture,
+			    const char *url, struct sc_err *err);
+void sc_feed_connection_done(struct sc_feed_connection *c);
+void sc_feed_connection_drop(struct sc_feed_connection *c, enum sc_outcome least,
+			     const struct sc_err *cause);
+
+int sc_feed_source_init(struct sc_feed_connection *c, struct sc_err *err);
+void sc_feed_source_done(struct sc_feed_connection *c); /* kills a running command */
+void sc_feed_source_prepare(void *connection);
+int sc_feed_source_header(void *connection, struct sc_span *line, struct sc_err *err);
 /* Whether anything on this connection can have told the feed where to resume. */
-bool sc_feed_source_sends_cursor(const struct sc_capture *c);
+bool sc_feed_source_sends_cursor(const struct sc_feed_connection *c);
 /* 1 if the attempt continues at once, after a redirect or with another request; 0 if it is over.
  * A failure replaces the cause in ENDED, whose status and wait are changed to match. */
-int sc_feed_source_ended(struct sc_capture *c, struct sc_client_ended *ended, struct sc_err *err);
+int sc_feed_source_ended(struct sc_feed_connection *c, struct sc_client_ended *ended, struct sc_err *err);
 
-void sc_feed_negotiate_begin(struct sc_capture *c); /* an attempt */
-void sc_feed_negotiate_target(const struct sc_capture *c, struct sc_client_target *target);
-void sc_feed_negotiate_opened(struct sc_capture *c, enum sc_client_format format);
+void sc_feed_negotiate_begin(struct sc_feed_connection *c); /* an attempt */
+void sc_feed_negotiate_target(const struct sc_feed_connection *c, struct sc_client_target *target);
+void sc_feed_negotiate_opened(struct sc_feed_connection *c, enum sc_client_format format);
 /* As sc_feed_source_ended, for anything but a redirect. */
-int sc_feed_negotiate_ended(struct sc_capture *c, struct sc_client_ended *ended, struct sc_err *err);
+int sc_feed_negotiate_ended(struct sc_feed_connection *c, struct sc_client_ended *ended, struct sc_err *err);
 
-void sc_feed_stream_init(struct sc_capture *c);
-void sc_feed_stream_done(struct sc_capture *c);
-void sc_feed_stream_opened(struct sc_capture *c, const struct sc_client_opened *opened);
+void sc_feed_stream_init(struct sc_feed_connection *c);
+void sc_feed_stream_done(struct sc_feed_connection *c);
+void sc_feed_stream_opened(struct sc_feed_connection *c, const struct sc_client_opened *opened);
 /* Consumes some of *INPUT, and returns 1 with a message, 0 without, or the reason for losing one.
  * If the response is no feed, it drops the connection. */
-int sc_feed_stream_read(struct sc_capture *c, struct sc_span *input, struct sc_span *ret_message,
+int sc_feed_stream_read(struct sc_feed_connection *c, struct sc_span *input, struct sc_span *ret_message,
 			struct sc_err *err);
 /* The same for the held line, once the response has stayed open after it. */
-int sc_feed_stream_release(struct sc_capture *c, struct sc_span *ret_message, struct sc_err *err);
+int sc_feed_stream_release(struct sc_feed_connection *c, struct sc_span *ret_message, struct sc_err *err);
 /* The same for a last line without a newline. If that was cut, ENDED is no longer complete. */
-int sc_feed_stream_finish(struct sc_capture *c, struct sc_client_ended *ended,
+int sc_feed_stream_finish(struct sc_feed_connection *c, struct sc_client_ended *ended,
 			  struct sc_span *ret_message, struct sc_err *err);
 
 int sc_feed_rules_init(struct sc_capture *c, struct sc_err *err);
 void sc_feed_rules_done(struct sc_capture *c);
 /* --sequence runs before the rows of MESSAGE are printed, and the others afterwards. */
-void sc_feed_rules_run(struct sc_capture *c, struct sc_span message, bool sequences);
+void sc_feed_rules_run(struct sc_feed_connection *from, struct sc_span message, bool sequences);
 uint64_t sc_feed_rules_unchecked(const struct sc_capture *c);
 /* After the current batch of messages. DETAIL may be empty. */
-void sc_feed_rules_reconnect(struct sc_capture *c, const char *reason, struct sc_span detail);
+void sc_feed_rules_reconnect(struct sc_feed_connection *c, const char *reason, struct sc_span detail);
 bool sc_feed_rules_send_cursor(const struct sc_capture *c);
 
 int sc_feed_sequence_check(void *capture, struct sc_span result, struct sc_err *err);
@@ -264,21 +309,21 @@ int sc_feed_identify(struct sc_capture *c, struct sc_err *err);
 int sc_feed_receipts_add(struct sc_capture *c, struct sc_span text, struct sc_err *err);
 void sc_feed_receipts_send(struct sc_capture *c); /* those that are due */
 
-int sc_feed_sender_init(struct sc_capture *c, struct sc_err *err);
-void sc_feed_sender_done(struct sc_capture *c);
+int sc_feed_sender_init(struct sc_feed_connection *c, struct sc_err *err);
+void sc_feed_sender_done(struct sc_feed_connection *c);
 /* Rebuilds the opening messages from --send and --send-file; `add` appends those in FILE. */
-int sc_feed_sender_reload(struct sc_capture *c, struct sc_err *err);
-int sc_feed_sender_add(struct sc_capture *c, struct sc_textfile *file, struct sc_err *err);
+int sc_feed_sender_reload(struct sc_feed_connection *c, struct sc_err *err);
+int sc_feed_sender_add(struct sc_feed_connection *c, struct sc_textfile *file, struct sc_err *err);
 bool sc_feed_file_is_pipe(const char *path); /* or anything else that can be read only once */
 /* On failure it warns, and the previous messages remain. */
-void sc_feed_sender_reread(struct sc_capture *c, struct sc_feed_file *file);
-void sc_feed_sender_opened(struct sc_capture *c);
-void sc_feed_sender_continue(struct sc_capture *c); /* after `opening` has grown */
-void sc_feed_sender_set_interval(struct sc_capture *c, int64_t heartbeat_ms);
+void sc_feed_sender_reread(struct sc_feed_connection *c, struct sc_feed_file *file);
+void sc_feed_sender_opened(struct sc_feed_connection *c);
+void sc_feed_sender_continue(struct sc_feed_connection *c); /* after `opening` has grown */
+void sc_feed_sender_set_interval(struct sc_feed_connection *c, int64_t heartbeat_ms);
 /* Does nothing without a connection; a failure ends the connection or the capture. */
-void sc_feed_sender_send(struct sc_capture *c, struct sc_span message, bool binary);
+void sc_feed_sender_send(struct sc_feed_connection *c, struct sc_span message, bool binary);
 
-int sc_feed_follow_init(struct sc_capture *c, struct sc_err *err);
+int sc_feed_follow_init(struct sc_feed_connection *c, struct sc_err *err);
 
 int sc_feed_monitor_init(struct sc_capture *c, struct sc_err *err);
 void sc_feed_monitor_done(struct sc_capture *c, bool failed); /* writes the final values */

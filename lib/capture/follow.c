@@ -63,7 +63,7 @@ static int compare(struct sc_span before, struct sc_span after, struct sc_bytes 
 }
 
 /* A message that stays out of the file was removed on purpose, and is new if it comes back. */
-static int forget_removals(struct sc_capture *c, struct sc_feed_file *file)
+static int forget_removals(struct sc_feed_connection *c, struct sc_feed_file *file)
 {
 	char text[1200];
 
@@ -73,13 +73,13 @@ static int forget_removals(struct sc_capture *c, struct sc_feed_file *file)
 		 "messages that were removed from '%s' stay in effect until a reconnect; to "
 		 "unsubscribe now, append the feed's request for that",
 		 file->path);
-	sc_pipe_warning(c, text);
+	sc_pipe_warning(c->pipe, text);
 	file->removed = 0;
 	sc_bytes_wipe(&file->sent);
 	return sc_bytes_put(&file->sent, file->messages.data, file->messages.len);
 }
 
-static int queue_additions(struct sc_capture *c, struct sc_feed_file *file)
+static int queue_additions(struct sc_feed_connection *c, struct sc_feed_file *file)
 {
 	struct sc_bytes *queue = &c->sender.opening;
 	const size_t queued = queue->len;
@@ -94,11 +94,11 @@ static int queue_additions(struct sc_capture *c, struct sc_feed_file *file)
 
 static void poll_files(void *arg)
 {
-	struct sc_capture *c = arg;
+	struct sc_feed_connection *c = arg;
 	struct sc_err err;
 
 	sc_timer_start(c->follow_timer, POLL_MS);
-	if (!sc_client_is_open(c->pipe.client))
+	if (!sc_client_is_open(c->client))
 		return;
 	for (size_t i = 0; i < c->o->send_files.count; i++) {
 		struct sc_feed_file *file = &c->sender.files[i];
@@ -108,7 +108,7 @@ static void poll_files(void *arg)
 
 		if (rc < 0) {
 			sc_err_nomem(&err, TRIED);
-			sc_pipe_give_up(&c->pipe, &err);
+			sc_pipe_give_up(c->pipe, &err);
 			return;
 		}
 		if (changed)
@@ -116,7 +116,7 @@ static void poll_files(void *arg)
 	}
 }
 
-int sc_feed_follow_init(struct sc_capture *c, struct sc_err *err)
+int sc_feed_follow_init(struct sc_feed_connection *c, struct sc_err *err)
 {
 	bool has_file = false;
 	int rc;
@@ -127,7 +127,7 @@ int sc_feed_follow_init(struct sc_capture *c, struct sc_err *err)
 		return sc_opt_clash(err, "cannot start",
 				    "--send-follow requires --send-file with a regular file",
 				    "append the messages to a file, and name that");
-	rc = sc_timer_new(c->pipe.loop, poll_files, c, &c->follow_timer, err);
+	rc = sc_timer_new(c->pipe->loop, poll_files, c, &c->follow_timer, err);
 	if (rc == 0)
 		sc_timer_start(c->follow_timer, POLL_MS);
 	return rc;

@@ -26,7 +26,7 @@ static void write_file(struct sc_capture *c, bool running, bool failed)
 	sc_metrics_put(&m, "connected", "1 while the feed is connected.",
 		       running && sc_client_is_open(c->pipe.client));
 	sc_metrics_put(&m, "standby", "1 while it waits to lead the log's store.",
-		       running && c->standby && c->o->store.store);
+		       running && c->awaits_log && c->o->store.store);
 	sc_metrics_put(&m, "output_blocked", "1 while the output buffer is full.",
 		       running && sc_pipe_full(&c->pipe));
 	sc_metrics_put(&m, "connections_total", "Connections opened.", monitor->connections);
@@ -64,7 +64,7 @@ static const char *state_name(const struct sc_capture *c)
 {
 	if (c->pipe.ending)
 		return "stopping";
-	if (c->standby)
+	if (c->awaits_log)
 		return c->o->store.store ? "standby" : "opening the log";
 	if (sc_client_is_open(c->pipe.client))
 		return "connected";

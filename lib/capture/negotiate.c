@@ -14,14 +14,14 @@ static const char *const accept_headers[] = {
 	[SC_REQUEST_ANY] = "*/*",
 };
 
-static bool expects_websocket(const struct sc_capture *c)
+static bool expects_websocket(const struct sc_feed_connection *c)
 {
 	if (sc_capture_is_http(c))
 		return false;
 	return c->source.ws_scheme || c->o->connection.subprotocol || sc_capture_sends(c->o);
 }
 
-void sc_feed_negotiate_begin(struct sc_capture *c)
+void sc_feed_negotiate_begin(struct sc_feed_connection *c)
 {
 	struct sc_feed_negotiation *n = &c->negotiation;
 
@@ -34,7 +34,7 @@ void sc_feed_negotiate_begin(struct sc_capture *c)
 		n->request = SC_REQUEST_LIST;
 }
 
-void sc_feed_negotiate_target(const struct sc_capture *c, struct sc_client_target *target)
+void sc_feed_negotiate_target(const struct sc_feed_connection *c, struct sc_client_target *target)
 {
 	const struct sc_feed_negotiation *n = &c->negotiation;
 
@@ -46,7 +46,7 @@ void sc_feed_negotiate_target(const struct sc_capture *c, struct sc_client_targe
 	target->undeclared = n->settled ? n->undeclared : !expects_websocket(c);
 }
 
-void sc_feed_negotiate_opened(struct sc_capture *c, enum sc_client_format format)
+void sc_feed_negotiate_opened(struct sc_feed_connection *c, enum sc_client_format format)
 {
 	struct sc_feed_negotiation *n = &c->negotiation;
 
@@ -57,7 +57,8 @@ void sc_feed_negotiate_opened(struct sc_capture *c, enum sc_client_format format
 }
 
 /* An upgrade got an event stream that could not be used as it was. */
-static int request_stream(struct sc_capture *c, enum sc_client_format format, struct sc_err *err)
+static int request_stream(struct sc_feed_connection *c, enum sc_client_format format,
+			  struct sc_err *err)
 {
 	if (sc_capture_sends(c->o))
 		return sc_opt_clash(err, "cannot send to the feed",
@@ -68,7 +69,7 @@ static int request_stream(struct sc_capture *c, enum sc_client_format format, st
 }
 
 /* Whether the server may have objected only to the Upgrade or Accept header. */
-static bool has_alternative(const struct sc_capture *c, const struct sc_client_ended *ended)
+static bool has_alternative(const struct sc_feed_connection *c, const struct sc_client_ended *ended)
 {
 	const struct sc_feed_negotiation *n = &c->negotiation;
 	const struct sc_httphead head = { .fields = ended->headers };
@@ -87,7 +88,7 @@ static bool has_alternative(const struct sc_capture *c, const struct sc_client_e
 	return not_offered && !n->changed_accept && !ended->own_accept;
 }
 
-static int try_alternative(struct sc_capture *c, const struct sc_client_ended *ended)
+static int try_alternative(struct sc_feed_connection *c, const struct sc_client_ended *ended)
 {
 	struct sc_feed_negotiation *n = &c->negotiation;
 
@@ -107,7 +108,7 @@ static int try_alternative(struct sc_capture *c, const struct sc_client_ended *e
 }
 
 /* Makes ENDED describe a response that was opened, but whose body was no feed, as a refusal. */
-static void count_as_refusal(const struct sc_capture *c, struct sc_client_ended *ended)
+static void count_as_refusal(const struct sc_feed_connection *c, struct sc_client_ended *ended)
 {
 	ended->err = &c->stream.no_feed;
 	ended->status = 200;
@@ -130,7 +131,8 @@ static void restore_first_refusal(const struct sc_feed_negotiation *n,
 		ended->wait_ms = -1;
 }
 
-int sc_feed_negotiate_ended(struct sc_capture *c, struct sc_client_ended *ended, struct sc_err *err)
+int sc_feed_negotiate_ended(struct sc_feed_connection *c, struct sc_client_ended *ended,
+			    struct sc_err *err)
 {
 	struct sc_feed_negotiation *n = &c->negotiation;
 

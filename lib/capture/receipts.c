@@ -34,7 +34,8 @@ void sc_feed_receipts_send(struct sc_capture *c)
 		memcpy(&reply, r->waiting.data + at, sizeof(reply));
 		at += sizeof(reply);
 		if (reply.connection == c->monitor.connections)
-			sc_feed_sender_send(c, sc_span(r->waiting.data + at, reply.len), false);
+			sc_feed_sender_send(c->active, sc_span(r->waiting.data + at, reply.len),
+					    false);
 		at += reply.len;
 	}
 	sc_bytes_drop(&r->waiting, at);

@@ -45,7 +45,7 @@ static int reply(void *arg, struct sc_span result, struct sc_err *err)
 	int rc = make_reply(c, result, err);
 
 	if (rc == 1)
-		sc_feed_sender_send(c, sc_bytes_span(&c->rules.scratch), false);
+		sc_feed_sender_send(c->rules.connection, sc_bytes_span(&c->rules.scratch), false);
 	return rc < 0 ? rc : 0;
 }
 
@@ -59,6 +59,7 @@ static int reply_stored(void *arg, struct sc_span result, struct sc_err *err)
 
 static int set_interval(void *arg, struct sc_span result, struct sc_err *err)
 {
+	struct sc_capture *c = arg;
 	char text[40];
 	double ms = sc_span_copy(text, sizeof(text), result) ? strtod(text, NULL) : 0;
 
@@ -68,7 +69,7 @@ static int set_interval(void *arg, struct sc_span result, struct sc_err *err)
 		return sc_err_set(err, SC_E_DATA, "cannot set the heartbeat",
 				  "the result is not a number of milliseconds from 1 to %d",
 				  DAY_MS);
-	sc_feed_sender_set_interval(arg, (int64_t)ms);
+	sc_feed_sender_set_interval(c->rules.connection, (int64_t)ms);
 	return 0;
 }
 
@@ -89,20 +90,23 @@ static int stop(void *arg, struct sc_span result, struct sc_err *err)
 	return 0;
 }
 
-void sc_feed_rules_reconnect(struct sc_capture *c, const char *reason, struct sc_span detail)
+void sc_feed_rules_reconnect(struct sc_feed_connection *c, const char *reason,
+			     struct sc_span detail)
 {
-	if (c->rules.reconnect.code)
+	if (c->reconnect.code)
 		return;
-	sc_err_set(&c->rules.reconnect, SC_E_UNAVAILABLE, SC_CAPTURE_DROPPED, "%s", reason);
+	sc_err_set(&c->reconnect, SC_E_UNAVAILABLE, SC_CAPTURE_DROPPED, "%s", reason);
 	if (detail.len)
-		sc_peer_quote(&c->rules.reconnect, ": %.*s", (int)detail.len, detail.data);
+		sc_peer_quote(&c->reconnect, ": %.*s", (int)detail.len, detail.data);
 }
 
 static int reconnect(void *arg, struct sc_span result, struct sc_err *err)
 {
+	struct sc_capture *c = arg;
+
 	(void)err;
 	if (truthy(result))
-		sc_feed_rules_reconnect(arg, "a message matched --reconnect-on",
+		sc_feed_rules_reconnect(c->rules.connection, "a message matched --reconnect-on",
 					result.data[0] == '"' ? result : SC_SPAN(""));
 	return 0;
 }
@@ -164,8 +168,11 @@ uint64_t sc_feed_rules_unchecked(const struct sc_capture *c)
 	return failures;
 }
 
-void sc_feed_rules_run(struct sc_capture *c, struct sc_span message, bool sequences)
+void sc_feed_rules_run(struct sc_feed_connection *from, struct sc_span message, bool sequences)
 {
+	struct sc_capture *c = from->capture;
+
+	c->rules.connection = from;
 	for (size_t i = 0; i < c->rules.count; i++) {
 		struct sc_feed_rule *rule = &c->rules.items[i];
 		struct sc_err err;

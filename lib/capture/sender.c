@@ -12,7 +12,7 @@
 #define TRIED "cannot prepare the messages to send"
 #define BUSY_WAIT_MS 10
 
-static int decode(struct sc_capture *c, struct sc_span *text, struct sc_err *err);
+static int decode(struct sc_feed_connection *c, struct sc_span *text, struct sc_err *err);
 
 /* The length of TEXT through the line on which its brackets balance. */
 static size_t balanced_len(struct sc_span text)
@@ -65,12 +65,12 @@ static int take_message(struct sc_textfile *file, struct sc_span line, struct sc
 	return rc;
 }
 
-static void warn(struct sc_capture *c, const struct sc_err *err)
+static void warn(struct sc_feed_connection *c, const struct sc_err *err)
 {
 	char text[1200];
 
 	sc_err_line(err, text, sizeof(text));
-	sc_pipe_warning(c, text);
+	sc_pipe_warning(c->pipe, text);
 }
 
 /* Whether the message that starts with LINE may still be being written. */
@@ -91,7 +91,7 @@ static bool is_incomplete(const struct sc_textfile *file, struct sc_span line,
 	       sc_json_scan(sc_bytes_span(scratch), &value, NULL) < 0;
 }
 
-static void warn_incomplete(struct sc_capture *c, const struct sc_textfile *file)
+static void warn_incomplete(struct sc_feed_connection *c, const struct sc_textfile *file)
 {
 	struct sc_err err;
 
@@ -102,7 +102,7 @@ static void warn_incomplete(struct sc_capture *c, const struct sc_textfile *file
 }
 
 /* A mistake in a followed file is found here, because sending it would end the capture. */
-static int check_sendable(struct sc_capture *c, const struct sc_textfile *file,
+static int check_sendable(struct sc_feed_connection *c, const struct sc_textfile *file,
 			  struct sc_span message, struct sc_err *err)
 {
 	struct sc_err why;
@@ -119,7 +119,7 @@ static int check_sendable(struct sc_capture *c, const struct sc_textfile *file,
 	return 0;
 }
 
-static int split(struct sc_capture *c, struct sc_textfile *file, bool followed,
+static int split(struct sc_feed_connection *c, struct sc_textfile *file, bool followed,
 		 struct sc_bytes *list, struct sc_err *err)
 {
 	struct sc_span line;
@@ -149,7 +149,7 @@ bool sc_feed_file_is_pipe(const char *path)
 }
 
 /* On failure the file's previous messages remain. */
-static int read_file(struct sc_capture *c, struct sc_feed_file *file, struct sc_err *err)
+static int read_file(struct sc_feed_connection *c, struct sc_feed_file *file, struct sc_err *err)
 {
 	const char *path = strcmp(file->path, "-") ? file->path : "/dev/stdin";
 	bool followed = c->o->send_follow && !sc_feed_file_is_pipe(file->path);
@@ -170,20 +170,20 @@ static int read_file(struct sc_capture *c, struct sc_feed_file *file, struct sc_
 	return rc;
 }
 
-void sc_feed_sender_reread(struct sc_capture *c, struct sc_feed_file *file)
+void sc_feed_sender_reread(struct sc_feed_connection *c, struct sc_feed_file *file)
 {
 	struct sc_err err;
 
 	if (sc_feed_file_is_pipe(file->path) || read_file(c, file, &err) == 0)
 		return;
-	if (!sc_client_is_open(c->pipe.client))
+	if (!sc_client_is_open(c->client))
 		sc_err_next(&err, "sending its previous content");
 	else if (!err.next[0])
 		sc_err_next(&err, "its previous content applies until it can be read");
 	warn(c, &err);
 }
 
-int sc_feed_sender_reload(struct sc_capture *c, struct sc_err *err)
+int sc_feed_sender_reload(struct sc_feed_connection *c, struct sc_err *err)
 {
 	struct sc_feed_sender *s = &c->sender;
 	int rc = 0;
@@ -204,22 +204,22 @@ int sc_feed_sender_reload(struct sc_capture *c, struct sc_err *err)
 	return rc < 0 ? sc_err_nomem(err, TRIED) : 0;
 }
 
-int sc_feed_sender_add(struct sc_capture *c, struct sc_textfile *file, struct sc_err *err)
+int sc_feed_sender_add(struct sc_feed_connection *c, struct sc_textfile *file, struct sc_err *err)
 {
 	return split(c, file, false, &c->sender.opening, err);
 }
 
-void sc_feed_sender_send(struct sc_capture *c, struct sc_span message, bool binary)
+void sc_feed_sender_send(struct sc_feed_connection *c, struct sc_span message, bool binary)
 {
 	struct sc_err err;
-	int rc = sc_client_send(c->pipe.client, message, binary, &err);
+	int rc = sc_client_send(c->client, message, binary, &err);
 
 	if (rc == SC_E_BUSY) {
 		sc_err_set(&err, SC_E_UNAVAILABLE, "dropped the connection to",
 			   "it does not read the messages sent to it");
-		sc_client_abort(c->pipe.client, &err);
+		sc_client_abort(c->client, &err);
 	} else if (rc < 0 && rc != SC_E_UNAVAILABLE) {
-		sc_pipe_give_up(&c->pipe, &err);
+		sc_pipe_give_up(c->pipe, &err);
 	}
 }
 
@@ -247,7 +247,7 @@ static int unescape(struct sc_span text, struct sc_bytes *out)
 }
 
 /* Undoes --send-encoding. The error does not quote the message, which may hold a login. */
-static int decode(struct sc_capture *c, struct sc_span *text, struct sc_err *err)
+static int decode(struct sc_feed_connection *c, struct sc_span *text, struct sc_err *err)
 {
 	struct sc_bytes *out = &c->sender.decoded;
 	bool base64 = c->o->send_encoding == SC_SEND_BASE64;
@@ -267,7 +267,7 @@ static int decode(struct sc_capture *c, struct sc_span *text, struct sc_err *err
 				  : "use \\0, \\n, \\r, \\t, \\\\ or \\xHH");
 }
 
-static void send_template(struct sc_capture *c, struct sc_span text)
+static void send_template(struct sc_feed_connection *c, struct sc_span text)
 {
 	struct sc_bytes *scratch = &c->sender.scratch;
 	bool binary = c->o->send_encoding == SC_SEND_BASE64;
@@ -275,13 +275,14 @@ static void send_template(struct sc_capture *c, struct sc_span text)
 	int rc = decode(c, &text, &err);
 
 	sc_bytes_clear(scratch);
-	if (rc == 0 && sc_capture_has_cursor(c) && text.len && !binary) {
-		if (sc_template_message(text, sc_bytes_span(&c->resume.cursor), scratch) < 0)
+	if (rc == 0 && sc_capture_has_cursor(c->o) && text.len && !binary) {
+		if (sc_template_message(text, sc_bytes_span(&c->capture->resume.cursor), scratch) <
+		    0)
 			rc = sc_err_nomem(&err, TRIED);
 		text = sc_bytes_span(scratch);
 	}
 	if (rc < 0)
-		sc_pipe_give_up(&c->pipe, &err);
+		sc_pipe_give_up(c->pipe, &err);
 	else
 		sc_feed_sender_send(c, text,
 				    binary || (c->o->send_encoding == SC_SEND_ESCAPED &&
@@ -290,12 +291,12 @@ static void send_template(struct sc_capture *c, struct sc_span text)
 
 static void send_opening(void *arg)
 {
-	struct sc_capture *c = arg;
+	struct sc_feed_connection *c = arg;
 	struct sc_feed_sender *s = &c->sender;
 
-	while (sc_client_is_open(c->pipe.client) && s->sent < s->opening.len) {
+	while (sc_client_is_open(c->client) && s->sent < s->opening.len) {
 		struct sc_span message = sc_span_str(s->opening.data + s->sent);
-		uint64_t unsent = sc_client_unsent(c->pipe.client);
+		uint64_t unsent = sc_client_unsent(c->client);
 
 		/* Half of the send buffer stays free for heartbeats and replies. */
 		if (unsent && unsent + message.len > c->o->connection.send_max / 2) {
@@ -311,7 +312,7 @@ static void send_opening(void *arg)
 	}
 }
 
-void sc_feed_sender_continue(struct sc_capture *c)
+void sc_feed_sender_continue(struct sc_feed_connection *c)
 {
 	struct sc_feed_sender *s = &c->sender;
 
@@ -323,15 +324,15 @@ void sc_feed_sender_continue(struct sc_capture *c)
 
 static void send_heartbeat(void *arg)
 {
-	struct sc_capture *c = arg;
+	struct sc_feed_connection *c = arg;
 
-	if (!sc_client_is_open(c->pipe.client))
+	if (!sc_client_is_open(c->client))
 		return;
 	sc_timer_start(c->sender.heartbeat, c->sender.heartbeat_ms);
 	send_template(c, sc_span_str(c->o->heartbeat));
 }
 
-void sc_feed_sender_set_interval(struct sc_capture *c, int64_t heartbeat_ms)
+void sc_feed_sender_set_interval(struct sc_feed_connection *c, int64_t heartbeat_ms)
 {
 	/* A feed that repeats the interval must not postpone the heartbeat. */
 	if (!c->o->heartbeat || heartbeat_ms == c->sender.heartbeat_ms)
@@ -340,7 +341,7 @@ void sc_feed_sender_set_interval(struct sc_capture *c, int64_t heartbeat_ms)
 	sc_timer_start(c->sender.heartbeat, heartbeat_ms);
 }
 
-void sc_feed_sender_opened(struct sc_capture *c)
+void sc_feed_sender_opened(struct sc_feed_connection *c)
 {
 	c->sender.sent = 0;
 	c->sender.heartbeat_ms = 0;
@@ -348,7 +349,7 @@ void sc_feed_sender_opened(struct sc_capture *c)
 	send_opening(c);
 }
 
-int sc_feed_sender_init(struct sc_capture *c, struct sc_err *err)
+int sc_feed_sender_init(struct sc_feed_connection *c, struct sc_err *err)
 {
 	struct sc_feed_sender *s = &c->sender;
 	int rc;
@@ -359,9 +360,9 @@ int sc_feed_sender_init(struct sc_capture *c, struct sc_err *err)
 	s->files = sc_calloc(c->o->send_files.count + 1, sizeof(*s->files));
 	if (!s->files)
 		return sc_err_nomem(err, TRIED);
-	rc = sc_timer_new(c->pipe.loop, send_opening, c, &s->pace, err);
+	rc = sc_timer_new(c->pipe->loop, send_opening, c, &s->pace, err);
 	if (rc == 0)
-		rc = sc_timer_new(c->pipe.loop, send_heartbeat, c, &s->heartbeat, err);
+		rc = sc_timer_new(c->pipe->loop, send_heartbeat, c, &s->heartbeat, err);
 	for (size_t i = 0; rc == 0 && i < c->o->send_files.count; i++) {
 		s->files[i].path = c->o->send_files.items[i];
 		sc_bytes_init(&s->files[i].sent, SIZE_MAX / 4);
@@ -372,7 +373,7 @@ int sc_feed_sender_init(struct sc_capture *c, struct sc_err *err)
 	return rc;
 }
 
-void sc_feed_sender_done(struct sc_capture *c)
+void sc_feed_sender_done(struct sc_feed_connection *c)
 {
 	struct sc_feed_sender *s = &c->sender;
 

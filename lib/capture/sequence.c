@@ -114,7 +114,7 @@ static void report_gap(struct sc_capture *c, const struct baseline *old, number 
 	if (reconnected) /* a reconnect is itself a gap, so acting on it would never end */
 		return;
 	if (c->o->on_gap == SC_ON_GAP_RECONNECT) {
-		sc_feed_rules_reconnect(c, "its sequence has a gap", SC_SPAN(""));
+		sc_feed_rules_reconnect(c->active, "its sequence has a gap", SC_SPAN(""));
 		sc_resume_return(&c->resume, &old->point);
 	}
 	if (c->o->on_gap == SC_ON_GAP_EXIT && !c->pipe.ending && !s->stop.code)

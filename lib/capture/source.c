@@ -13,7 +13,7 @@
 
 static void on_command_ended(void *arg, const struct sc_child_end *end);
 
-static int set_url(struct sc_capture *c, struct sc_span text, struct sc_err *err)
+static int set_url(struct sc_feed_connection *c, struct sc_span text, struct sc_err *err)
 {
 	struct sc_feed_source *s = &c->source;
 	struct sc_url parsed = { 0 };
@@ -21,9 +21,9 @@ static int set_url(struct sc_capture *c, struct sc_span text, struct sc_err *err
 
 	sc_bytes_clear(&s->url);
 	s->ws_scheme = sc_capture_is_ws_url(text);
-	s->cursor_in_url = sc_capture_has_cursor(c) && sc_template_has_cursor(text);
+	s->cursor_in_url = sc_capture_has_cursor(c->o) && sc_template_has_cursor(text);
 	if (s->cursor_in_url)
-		rc = sc_template_url(text, sc_bytes_span(&c->resume.cursor), &s->url, err);
+		rc = sc_template_url(text, sc_bytes_span(&c->capture->resume.cursor), &s->url, err);
 	else if (SC_BYTES_JOIN(&s->url, text) < 0)
 		rc = sc_err_nomem(err, TRIED);
 	if (rc == 0)
@@ -33,16 +33,16 @@ static int set_url(struct sc_capture *c, struct sc_span text, struct sc_err *err
 	return rc;
 }
 
-int sc_feed_source_header(void *capture, struct sc_span *line, struct sc_err *err)
+int sc_feed_source_header(void *connection, struct sc_span *line, struct sc_err *err)
 {
-	struct sc_capture *c = capture;
+	struct sc_feed_connection *c = connection;
 	struct sc_feed_source *s = &c->source;
 
-	if (!sc_capture_has_cursor(c) || !sc_template_has_cursor(*line))
+	if (!sc_capture_has_cursor(c->o) || !sc_template_has_cursor(*line))
 		return 0;
 	s->cursor_in_header = true;
 	sc_bytes_wipe(&s->header);
-	if (sc_template_header(*line, sc_bytes_span(&c->resume.cursor), &s->header) < 0)
+	if (sc_template_header(*line, sc_bytes_span(&c->capture->resume.cursor), &s->header) < 0)
 		return sc_err_nomem(err, TRIED);
 	*line = sc_bytes_span(&s->header);
 	if (sc_http_text(*line))
@@ -52,7 +52,7 @@ int sc_feed_source_header(void *capture, struct sc_span *line, struct sc_err *er
 	return sc_err_next(err, "put {cursor} in the URL, or correct --resume");
 }
 
-static int set_body(struct sc_capture *c, struct sc_client_target *target)
+static int set_body(struct sc_feed_connection *c, struct sc_client_target *target)
 {
 	struct sc_feed_source *s = &c->source;
 	int rc;
@@ -62,12 +62,12 @@ static int set_body(struct sc_capture *c, struct sc_client_target *target)
 	if (!s->cursor_in_body)
 		return 0;
 	sc_bytes_wipe(&s->body);
-	rc = sc_body_expand(c->o->data, sc_bytes_span(&c->resume.cursor), &s->body);
+	rc = sc_body_expand(c->o->data, sc_bytes_span(&c->capture->resume.cursor), &s->body);
 	target->body = sc_bytes_span(&s->body);
 	return rc;
 }
 
-static int begin(struct sc_capture *c, struct sc_err *err)
+static int begin(struct sc_feed_connection *c, struct sc_err *err)
 {
 	struct sc_feed_source *s = &c->source;
 	struct sc_client_target target = {
@@ -79,14 +79,14 @@ static int begin(struct sc_capture *c, struct sc_err *err)
 
 	sc_bytes_clear(&s->last_event_id);
 	if (!target.url || (s->post && set_body(c, &target) < 0) ||
-	    sc_template_plain(sc_bytes_span(&c->resume.cursor), &s->last_event_id) < 0)
+	    sc_template_plain(sc_bytes_span(&c->capture->resume.cursor), &s->last_event_id) < 0)
 		return sc_err_nomem(err, TRIED);
 	sc_feed_negotiate_target(c, &target);
 	target.id_is_cursor = !target.last_event_id.len;
 	if (target.id_is_cursor && !s->cursor_in_url && !s->cursor_in_body &&
 	    !sc_capture_is_jsonl(c))
 		target.last_event_id = sc_bytes_span(&s->last_event_id);
-	sc_client_begin(c->pipe.client, &target);
+	sc_client_begin(c->client, &target);
 	return 0;
 }
 
@@ -98,7 +98,7 @@ static int put_variable(struct sc_bytes *out, const char *name, const char *valu
 }
 
 /* The cursor comes from the feed, so it goes into the environment and never into the command. */
-static int start_command(struct sc_capture *c, bool gives_url, struct sc_err *err)
+static int start_command(struct sc_feed_connection *c, bool gives_url, struct sc_err *err)
 {
 	struct sc_feed_source *s = &c->source;
 	const char *env[4] = { NULL };
@@ -112,17 +112,17 @@ static int start_command(struct sc_capture *c, bool gives_url, struct sc_err *er
 	int rc;
 
 	sc_bytes_init(&text, SIZE_MAX / 4);
-	if (put_variable(&text, "SC_URL", c->o->connection.url) < 0 ||
+	if (put_variable(&text, "SC_URL", c->url) < 0 ||
 	    put_variable(&text, "SC_LOG", c->o->store.path) < 0 ||
-	    sc_bytes_puts(&text, c->resume.cursor.len ? "SC_CURSOR=" : "SC_CURSOR") < 0 ||
-	    sc_template_plain(sc_bytes_span(&c->resume.cursor), &text) < 0 ||
+	    sc_bytes_puts(&text, c->capture->resume.cursor.len ? "SC_CURSOR=" : "SC_CURSOR") < 0 ||
+	    sc_template_plain(sc_bytes_span(&c->capture->resume.cursor), &text) < 0 ||
 	    !sc_bytes_str(&text)) {
 		rc = sc_err_nomem(err, TRIED);
 	} else {
 		env[0] = text.data;
 		env[1] = strchr(env[0], '\0') + 1;
 		env[2] = strchr(env[1], '\0') + 1;
-		rc = sc_child_start(c->pipe.loop, &options, on_command_ended, c, &s->child, err);
+		rc = sc_child_start(c->pipe->loop, &options, on_command_ended, c, &s->child, err);
 	}
 	sc_bytes_wipe(&text);
 	s->child_gives_url = gives_url;
@@ -142,7 +142,7 @@ static void kill_command(void *arg)
 		kill(-sc_child_pid(s->child), SIGKILL);
 }
 
-static int prepare_messages(struct sc_capture *c, struct sc_err *err)
+static int prepare_messages(struct sc_feed_connection *c, struct sc_err *err)
 {
 	int rc = sc_feed_sender_reload(c, err);
 
@@ -151,7 +151,8 @@ static int prepare_messages(struct sc_capture *c, struct sc_err *err)
 	return c->o->send_command ? start_command(c, false, err) : begin(c, err);
 }
 
-static int take_output(struct sc_capture *c, const struct sc_child_end *end, struct sc_err *err)
+static int take_output(struct sc_feed_connection *c, const struct sc_child_end *end,
+		       struct sc_err *err)
 {
 	const char *option = c->source.child_gives_url ? "--url-cmd" : "--send-cmd";
 	struct sc_textfile output;
@@ -184,7 +185,7 @@ static int take_output(struct sc_capture *c, const struct sc_child_end *end, str
 
 static void on_command_ended(void *arg, const struct sc_child_end *end)
 {
-	struct sc_capture *c = arg;
+	struct sc_feed_connection *c = arg;
 	struct sc_feed_source *s = &c->source;
 	struct sc_err err;
 	int rc = take_output(c, end, &err);
@@ -192,7 +193,7 @@ static void on_command_ended(void *arg, const struct sc_child_end *end)
 	sc_timer_stop(s->child_timer);
 	sc_child_free(s->child);
 	s->child = NULL;
-	if (c->pipe.ending)
+	if (c->pipe->ending)
 		return;
 	if (rc == 0)
 		rc = s->child_gives_url ? prepare_messages(c, &err) : begin(c, &err);
@@ -201,12 +202,12 @@ static void on_command_ended(void *arg, const struct sc_child_end *end)
 	err.code = SC_E_UNAVAILABLE; /* the next run may succeed */
 	if (!err.next[0])
 		sc_err_next(&err, "check the command");
-	sc_client_abort(c->pipe.client, &err);
+	sc_client_abort(c->client, &err);
 }
 
-void sc_feed_source_prepare(void *capture)
+void sc_feed_source_prepare(void *connection)
 {
-	struct sc_capture *c = capture;
+	struct sc_feed_connection *c = connection;
 	struct sc_feed_source *s = &c->source;
 	struct sc_err err;
 	int rc;
@@ -221,25 +222,25 @@ void sc_feed_source_prepare(void *capture)
 		s->post = c->o->data != NULL;
 		if (c->o->url_command)
 			rc = start_command(c, true, &err);
-		else if ((rc = set_url(c, sc_span_str(c->o->connection.url), &err)) == 0)
+		else if ((rc = set_url(c, sc_span_str(c->url), &err)) == 0)
 			rc = prepare_messages(c, &err);
 	}
 	if (rc < 0)
-		sc_client_abort(c->pipe.client, &err);
+		sc_client_abort(c->client, &err);
 }
 
-bool sc_feed_source_sends_cursor(const struct sc_capture *c)
+bool sc_feed_source_sends_cursor(const struct sc_feed_connection *c)
 {
 	const struct sc_feed_source *s = &c->source;
 
 	return c->negotiation.format == SC_CLIENT_SSE || s->cursor_in_header || s->cursor_in_url ||
 	       s->cursor_in_body || c->o->url_command || c->o->send_command ||
 	       sc_template_has_cursor(sc_bytes_span(&c->sender.opening)) ||
-	       sc_feed_rules_send_cursor(c) ||
+	       sc_feed_rules_send_cursor(c->capture) ||
 	       (c->o->heartbeat && sc_template_has_cursor(sc_span_str(c->o->heartbeat)));
 }
 
-static int redirect(struct sc_capture *c, struct sc_span location, struct sc_err *err)
+static int redirect(struct sc_feed_connection *c, struct sc_span location, struct sc_err *err)
 {
 	struct sc_feed_source *s = &c->source;
 	int rc;
@@ -263,7 +264,8 @@ static int redirect(struct sc_capture *c, struct sc_span location, struct sc_err
 	return 1;
 }
 
-int sc_feed_source_ended(struct sc_capture *c, struct sc_client_ended *ended, struct sc_err *err)
+int sc_feed_source_ended(struct sc_feed_connection *c, struct sc_client_ended *ended,
+			 struct sc_err *err)
 {
 	struct sc_httphead head = { .fields = ended->headers };
 	struct sc_feed_source *s = &c->source;
@@ -282,7 +284,7 @@ int sc_feed_source_ended(struct sc_capture *c, struct sc_client_ended *ended, st
 	return rc;
 }
 
-int sc_feed_source_init(struct sc_capture *c, struct sc_err *err)
+int sc_feed_source_init(struct sc_feed_connection *c, struct sc_err *err)
 {
 	struct sc_feed_source *s = &c->source;
 	int rc = 0;
@@ -291,16 +293,17 @@ int sc_feed_source_init(struct sc_capture *c, struct sc_err *err)
 	sc_bytes_init(&s->last_event_id, SIZE_MAX / 4);
 	sc_bytes_init(&s->body, SC_CAPTURE_TEXT_MAX);
 	sc_bytes_init(&s->header, SC_CAPTURE_TEXT_MAX);
-	s->cursor_in_body = c->o->data && sc_capture_has_cursor(c) &&
+	s->cursor_in_body = c->o->data && sc_capture_has_cursor(c->o) &&
 			    sc_template_has_cursor(sc_span_str(c->o->data));
 	if (!c->o->url_command)
-		rc = set_url(c, sc_span_str(c->o->connection.url), err);
-	if (rc < 0 && c->standby && s->cursor_in_url) /* the log may supply the cursor */
+		rc = set_url(c, sc_span_str(c->url), err);
+	if (rc < 0 && c->capture->awaits_log &&
+	    s->cursor_in_url) /* the log may supply the cursor */
 		rc = 0;
-	return rc < 0 ? rc : sc_timer_new(c->pipe.loop, kill_command, s, &s->child_timer, err);
+	return rc < 0 ? rc : sc_timer_new(c->pipe->loop, kill_command, s, &s->child_timer, err);
 }
 
-void sc_feed_source_done(struct sc_capture *c)
+void sc_feed_source_done(struct sc_feed_connection *c)
 {
 	kill_command(&c->source);
 	sc_child_free(c->source.child);

@@ -13,21 +13,21 @@
 #define DOCUMENT "is a single JSON document"
 #define HOLD_MS 1000 /* a response that stays open so long after its first line is a feed */
 
-void sc_feed_stream_init(struct sc_capture *c)
+void sc_feed_stream_init(struct sc_feed_connection *c)
 {
 	sc_bytes_init(&c->stream.envelope, SIZE_MAX / 4);
 	sc_sse_init(&c->stream.sse, c->o->connection.message_max);
 	sc_jsonl_init(&c->stream.jsonl, c->o->connection.message_max);
 }
 
-void sc_feed_stream_done(struct sc_capture *c)
+void sc_feed_stream_done(struct sc_feed_connection *c)
 {
 	sc_jsonl_done(&c->stream.jsonl);
 	sc_sse_done(&c->stream.sse);
 	sc_bytes_done(&c->stream.envelope);
 }
 
-void sc_feed_stream_opened(struct sc_capture *c, const struct sc_client_opened *opened)
+void sc_feed_stream_opened(struct sc_feed_connection *c, const struct sc_client_opened *opened)
 {
 	struct sc_feed_stream *s = &c->stream;
 
@@ -42,7 +42,7 @@ void sc_feed_stream_opened(struct sc_capture *c, const struct sc_client_opened *
 }
 
 /* Returns 0, as there is no message. The output of --url-cmd is secret, and LINE may repeat it. */
-static int refuse(struct sc_capture *c, const char *what, struct sc_span line)
+static int refuse(struct sc_feed_connection *c, const char *what, struct sc_span line)
 {
 	struct sc_feed_stream *s = &c->stream;
 
@@ -61,11 +61,11 @@ static int refuse(struct sc_capture *c, const char *what, struct sc_span line)
 	sc_err_field_int(&s->no_feed, "http_status", 200);
 	s->bad = true;
 	s->held.len = 0;
-	sc_client_abort(c->pipe.client, &s->no_feed);
+	sc_client_abort(c->client, &s->no_feed);
 	return 0;
 }
 
-static int wrap_event(struct sc_capture *c, struct sc_sse_event *event, struct sc_err *err)
+static int wrap_event(struct sc_feed_connection *c, struct sc_sse_event *event, struct sc_err *err)
 {
 	struct sc_json data;
 	struct sc_jsonw w;
@@ -88,7 +88,7 @@ static int wrap_event(struct sc_capture *c, struct sc_sse_event *event, struct s
 }
 
 /* While all events have one name, nothing is lost, so only a user at a terminal hears of it. */
-static void warn_of_names(struct sc_capture *c, const char *given)
+static void warn_of_names(struct sc_feed_connection *c, const char *given)
 {
 	struct sc_feed_stream *s = &c->stream;
 	const char *name = given[0] ? given : "message";
@@ -99,13 +99,14 @@ static void warn_of_names(struct sc_capture *c, const char *given)
 			  (strcmp(name, "message") != 0 && isatty(STDERR_FILENO));
 	snprintf(s->last_name, sizeof(s->last_name), "%s", name);
 	if (s->warned_names)
-		sc_pipe_warning(c, "the feed names its events, but only their data is recorded; "
-				   "add --envelope to keep the names");
+		sc_pipe_warning(c->pipe,
+				"the feed names its events, but only their data is recorded; "
+				"add --envelope to keep the names");
 }
 
 /* A JSON line is an event without a name. */
-static int to_message(struct sc_capture *c, struct sc_sse_event event, struct sc_span *ret_message,
-		      struct sc_err *err)
+static int to_message(struct sc_feed_connection *c, struct sc_sse_event event,
+		      struct sc_span *ret_message, struct sc_err *err)
 {
 	int rc = c->o->envelope ? wrap_event(c, &event, err) : 0;
 
@@ -118,15 +119,16 @@ static int to_message(struct sc_capture *c, struct sc_sse_event event, struct sc
 	return 1;
 }
 
-static int accept_line(struct sc_capture *c, struct sc_span line, struct sc_span *ret_message,
-		       struct sc_err *err)
+static int accept_line(struct sc_feed_connection *c, struct sc_span line,
+		       struct sc_span *ret_message, struct sc_err *err)
 {
 	c->stream.unproven = false;
 	c->stream.held.len = 0;
 	return to_message(c, (struct sc_sse_event){ "", line }, ret_message, err);
 }
 
-int sc_feed_stream_release(struct sc_capture *c, struct sc_span *ret_message, struct sc_err *err)
+int sc_feed_stream_release(struct sc_feed_connection *c, struct sc_span *ret_message,
+			   struct sc_err *err)
 {
 	return c->stream.held.len ? accept_line(c, c->stream.held, ret_message, err) : 0;
 }
@@ -135,7 +137,7 @@ int sc_feed_stream_release(struct sc_capture *c, struct sc_span *ret_message, st
  * An error page or a REST resource must be neither recorded nor requested forever. Only the end of
  * the response shows that a line was one, so the first line of an unknown feed is held.
  */
-static int take_line(struct sc_capture *c, struct sc_span line, struct sc_span *ret_message,
+static int take_line(struct sc_feed_connection *c, struct sc_span line, struct sc_span *ret_message,
 		     struct sc_err *err)
 {
 	struct sc_feed_stream *s = &c->stream;
@@ -146,22 +148,22 @@ static int take_line(struct sc_capture *c, struct sc_span line, struct sc_span *
 	if (!s->unproven || c->negotiation.settled)
 		return accept_line(c, line, ret_message, err);
 	s->held = line;
-	c->active = true;
+	c->capture->had_activity = true;
 	sc_timer_start(s->hold_timer, HOLD_MS);
 	return 0;
 }
 
 /* A document may end with empty lines. */
-static int read_after_held(struct sc_capture *c, struct sc_span *input, struct sc_span *ret_message,
-			   struct sc_err *err)
+static int read_after_held(struct sc_feed_connection *c, struct sc_span *input,
+			   struct sc_span *ret_message, struct sc_err *err)
 {
 	while (input->len && (input->data[0] == '\r' || input->data[0] == '\n'))
 		*input = sc_span_skip(*input, 1);
 	return input->len ? sc_feed_stream_release(c, ret_message, err) : 0;
 }
 
-static int read_line(struct sc_capture *c, struct sc_span *input, struct sc_span *ret_message,
-		     struct sc_err *err)
+static int read_line(struct sc_feed_connection *c, struct sc_span *input,
+		     struct sc_span *ret_message, struct sc_err *err)
 {
 	struct sc_feed_stream *s = &c->stream;
 	struct sc_span line;
@@ -175,8 +177,8 @@ static int read_line(struct sc_capture *c, struct sc_span *input, struct sc_span
 	return rc <= 0 ? rc : take_line(c, line, ret_message, err);
 }
 
-int sc_feed_stream_read(struct sc_capture *c, struct sc_span *input, struct sc_span *ret_message,
-			struct sc_err *err)
+int sc_feed_stream_read(struct sc_feed_connection *c, struct sc_span *input,
+			struct sc_span *ret_message, struct sc_err *err)
 {
 	struct sc_sse_event event;
 	size_t used = 0;
@@ -191,7 +193,7 @@ int sc_feed_stream_read(struct sc_capture *c, struct sc_span *input, struct sc_s
 	return rc <= 0 ? rc : to_message(c, event, ret_message, err);
 }
 
-int sc_feed_stream_finish(struct sc_capture *c, struct sc_client_ended *ended,
+int sc_feed_stream_finish(struct sc_feed_connection *c, struct sc_client_ended *ended,
 			  struct sc_span *ret_message, struct sc_err *err)
 {
 	struct sc_feed_stream *s = &c->stream;
@@ -212,7 +214,7 @@ int sc_feed_stream_finish(struct sc_capture *c, struct sc_client_ended *ended,
 	ended->complete = false;
 	if (had_no_line)
 		return refuse(c, NOT_JSON, sc_bytes_span(&s->jsonl.line));
-	if (!c->pipe.ending)
-		sc_pipe_warning(c, "the response ended inside a line, which was dropped");
+	if (!c->pipe->ending)
+		sc_pipe_warning(c->pipe, "the response ended inside a line, which was dropped");
 	return 0;
 }

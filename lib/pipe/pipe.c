@@ -73,7 +73,7 @@ int sc_pipe_run(struct sc_pipe *p, struct sc_err *err)
 
 void sc_pipe_done(struct sc_pipe *p)
 {
-	if (p->client)
+	if (p->free_client)
 		p->free_client(p->client);
 	sc_input_close(p->input);
 	sc_sink_free(p->sink);

@@ -37,7 +37,7 @@ struct sc_pipe {
 	/* It may read these. */
 	struct sc_loop *loop;
 	struct sc_events *events;
-	struct sc_client *client;
+	struct sc_client *client; /* without sc_pipe_connect, the client sets and owns it */
 	bool ending, closing;
 	struct sc_err err;
 	/* Private. */

@@ -1,0 +1,194 @@
+/* capture/connection.c: one connection to the feed, from its client's hooks to whole messages. */
+#include <sys/param.h>
+
+#include "capture/capture_internal.h"
+
+#define REFUSED_RETRY_MS 600000
+
+/* Without a close frame, which some feeds take as the end of a resumable session. */
+void sc_feed_connection_drop(struct sc_feed_connection *c, enum sc_outcome least,
+			     const struct sc_err *cause)
+{
+	if (!sc_client_is_open(c->client))
+		return;
+	sc_client_credit(c->client, MAX(least, sc_client_outcome(c->client)));
+	sc_client_abort(c->client, cause);
+}
+
+/* An event stream's retry field, limited by --retry-wait. */
+static int64_t server_wait_ms(const struct sc_feed_connection *c)
+{
+	int64_t ceiling_ms = c->o->connection.retry.ceiling_ms;
+
+	if (!c->stream.sse.retry_ms)
+		return -1;
+	return c->stream.sse.retry_ms < ceiling_ms ? c->stream.sse.retry_ms : ceiling_ms;
+}
+
+/* RC is the result of reading MESSAGE from an event stream. */
+static void take_event(struct sc_feed_connection *c, int rc, struct sc_span message,
+		       const struct sc_err *err)
+{
+	if (rc > 0) {
+		sc_feed_rows_take(c->capture, &(struct sc_client_message){ message, false,
+									   c->stream.piece_us });
+	} else if (rc < 0) {
+		c->stream.bad = true;
+		sc_feed_rows_reject(c->capture, err);
+		sc_client_abort(c->client, err);
+	}
+}
+
+static void take_events(struct sc_feed_connection *c, const struct sc_client_message *piece)
+{
+	struct sc_span rest = piece->payload, message = { 0 };
+
+	while (rest.len && !c->stream.bad && !sc_capture_count_reached(c->capture)) {
+		struct sc_err err;
+		int rc;
+
+		if (!c->stream.held.len) /* a held line keeps the time of its own piece */
+			c->stream.piece_us = piece->received_us;
+		rc = sc_feed_stream_read(c, &rest, &message, &err);
+		take_event(c, rc, message, &err);
+	}
+	sc_client_hold_off(c->client, server_wait_ms(c));
+}
+
+static void on_message(void *arg, const struct sc_client_message *message)
+{
+	struct sc_feed_connection *c = arg;
+
+	if (sc_capture_is_http(c))
+		take_events(c, message);
+	else
+		sc_feed_rows_take(c->capture, message);
+}
+
+static void on_batch(void *arg)
+{
+	struct sc_feed_connection *c = arg;
+
+	sc_feed_rows_flush(c->capture);
+	if (c->reconnect.code) /* only now, so that the rest of the batch is printed */
+		sc_feed_connection_drop(c, SC_OUTCOME_FAILED, &c->reconnect);
+}
+
+static void take_held_line(void *arg)
+{
+	struct sc_feed_connection *c = arg;
+	struct sc_span message = { 0 };
+	struct sc_err err;
+	int rc = sc_feed_stream_release(c, &message, &err);
+
+	take_event(c, rc, message, &err);
+	if (rc > 0)
+		on_batch(c);
+}
+
+static void take_last_line(struct sc_feed_connection *c, struct sc_client_ended *ended)
+{
+	struct sc_span message = { 0 };
+	struct sc_err err;
+	int rc = sc_feed_stream_finish(c, ended, &message, &err);
+
+	take_event(c, rc, message, &err);
+	if (rc > 0)
+		on_batch(c);
+}
+
+static void on_opened(void *arg, const struct sc_client_opened *opened)
+{
+	struct sc_feed_connection *c = arg;
+
+	sc_err_clear(&c->reconnect);
+	sc_feed_negotiate_opened(c, opened->format);
+	sc_feed_stream_opened(c, opened);
+	sc_client_hold_off(c->client, server_wait_ms(c));
+	sc_feed_active_opened(c->capture, opened);
+	sc_feed_sender_opened(c);
+}
+
+static enum sc_client_next on_ended(void *arg, const struct sc_client_ended *ended)
+{
+	struct sc_feed_connection *c = arg;
+	struct sc_client_ended report = *ended;
+	const bool was_faulty = ended->was_open && (ended->err->code == SC_E_PROTOCOL ||
+						    ended->err->code == SC_E_NOMEM);
+	struct sc_err err;
+	int rc;
+
+	if (ended->was_open && sc_capture_is_jsonl(c) && !c->stream.bad)
+		take_last_line(c, &report);
+	rc = c->pipe->ending ? 0 : sc_feed_source_ended(c, &report, &err);
+	if (rc > 0)
+		return SC_CLIENT_AT_ONCE;
+	if (rc < 0)
+		report.err = &err;
+	if (sc_capture_is_http(c))
+		report.messages = c->stream.events;
+	if (rc < 0 && report.wait_ms < 0)
+		sc_pipe_give_up(c->pipe, &err);
+	if (was_faulty && !sc_capture_count_reached(c->capture) && !c->stream.bad)
+		sc_feed_rows_reject(c->capture, ended->err);
+	report.outcome = sc_client_outcome(c->client); /* with that line */
+	return sc_feed_active_ended(c->capture, &report);
+}
+
+static void on_finished(void *arg, const struct sc_err *err)
+{
+	struct sc_feed_connection *c = arg;
+
+	sc_pipe_finished(c->pipe, err);
+}
+
+static void on_warning(void *arg, const char *text)
+{
+	struct sc_feed_connection *c = arg;
+
+	sc_pipe_warning(c->pipe, text);
+}
+
+int sc_feed_connection_init(struct sc_feed_connection *c, struct sc_capture *capture,
+			    const char *url, struct sc_err *err)
+{
+	static const struct sc_client_hooks hooks = {
+		.prepare = sc_feed_source_prepare,
+		.header = sc_feed_source_header,
+		.opened = on_opened,
+		.message = on_message,
+		.batch = on_batch,
+		.ended = on_ended,
+		.finished = on_finished,
+		.warning = on_warning,
+	};
+	struct sc_client_options client = capture->o->connection;
+	int rc = 0;
+
+	c->capture = capture;
+	c->pipe = &capture->pipe;
+	c->o = capture->o;
+	c->url = url;
+	client.url = NULL; /* set for each attempt */
+	client.deferred = capture->awaits_log;
+	client.retry.at_once = true;
+	client.retry.refused_ms = REFUSED_RETRY_MS;
+	sc_feed_stream_init(c);
+	if (c->o->send_follow) /* before the sender waits for a pipe */
+		rc = sc_feed_follow_init(c, err);
+	if (rc == 0)
+		rc = sc_feed_sender_init(c, err);
+	if (rc == 0)
+		rc = sc_feed_source_init(c, err);
+	if (rc == 0)
+		rc = sc_timer_new(c->pipe->loop, take_held_line, c, &c->stream.hold_timer, err);
+	return rc < 0 ? rc : sc_client_new(c->pipe->loop, &client, &hooks, c, &c->client, err);
+}
+
+void sc_feed_connection_done(struct sc_feed_connection *c)
+{
+	sc_client_free(c->client);
+	sc_feed_source_done(c);
+	sc_feed_sender_done(c);
+	sc_feed_stream_done(c);
+}
