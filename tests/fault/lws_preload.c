@@ -6,7 +6,7 @@
  *   unmasked   the server role fails a connection whose first frame is not masked
  *   utf8       both roles check text for UTF-8 while it is still compressed
  *
- * Each context that is created adds a byte to the file SC_LWS_LOG. Only for one thread.
+ * Each handshake of a client adds a byte to the file SC_LWS_LOG. Only for one thread.
  */
 #include <dlfcn.h>
 #include <libwebsockets.h>
@@ -39,14 +39,20 @@ static int on_event(struct lws *wsi, enum lws_callback_reasons reason, void *use
 	return callback(wsi, reason, user, in, len);
 }
 
-struct lws_context *lws_create_context(const struct lws_context_creation_info *info)
+struct lws *lws_client_connect_via_info(const struct lws_client_connect_info *info)
 {
-	struct lws_context_creation_info changed = *info;
 	const char *path = getenv("SC_LWS_LOG");
 	FILE *log = path ? fopen(path, "a") : NULL;
 
 	if (log && (fputc('.', log) == EOF || fclose(log) != 0))
 		abort();
+	return REAL(lws_client_connect_via_info)(info);
+}
+
+struct lws_context *lws_create_context(const struct lws_context_creation_info *info)
+{
+	struct lws_context_creation_info changed = *info;
+
 	if (has_fault("utf8"))
 		changed.options |= LWS_SERVER_OPTION_VALIDATE_UTF8;
 	return REAL(lws_create_context)(&changed);

@@ -11,7 +11,7 @@ setup() {
 teardown() { sc_teardown; }
 
 faulty() { # FAULTS COMMAND...
-	timeout 60 env "LD_PRELOAD=$SC_BUILD/fault/lws.so" "SC_LWS_FAULTS=$1" SC_LWS_LOG=contexts \
+	timeout 60 env "LD_PRELOAD=$SC_BUILD/fault/lws.so" "SC_LWS_FAULTS=$1" SC_LWS_LOG=handshakes \
 		"ASAN_OPTIONS=${ASAN_OPTIONS:+$ASAN_OPTIONS:}verify_asan_link_order=0" "${@:2}"
 }
 
@@ -19,22 +19,22 @@ feed() { # SCRIPT...
 	peer feed "${python_new[@]}" "$SC_TESTS/interop/feedserver.py" --report report.json --feed rows "$@"
 }
 
-# A probe needs two contexts, and each connection one.
-captures_twice() { # FAULTS CONTEXTS
+# A probe needs one handshake, and so does each connection.
+captures_twice() { # FAULTS HANDSHAKES
 	feed 'style split; play 2; sync; close 4123 again' 'play rest'
 	run -0 --separate-stderr faulty "$1" sc-capture "$url/feed" --retry-wait 10ms --count 4
 	[ "$output" = "$(<rows)" ]
 	[[ $stderr == *4123* ]]
 	wait_for jq -e '.connections[0].pongs > 0' report.json
-	[ "$(wc -c <contexts)" = "$2" ]
+	[ "$(wc -c <handshakes)" = "$2" ]
 }
 
 @test "a client whose own parser delivers control frames uses the server's, after one probe" {
-	captures_twice control 4
+	captures_twice control 3
 }
 
 @test "a client uses its own parser if the server's refuses unmasked frames, after two probes" {
-	captures_twice unmasked 6
+	captures_twice unmasked 4
 }
 
 @test "a client with no working parser names the version and the remedy, and does not retry" {
