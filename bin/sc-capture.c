@@ -15,6 +15,7 @@
 #include "net/ws/opts.h"
 #include "text/textfile.h"
 
+#define LASTING_ERRORS "SC_LASTING_ERRORS" /* only the unit sets it */
 #define LASTING_BYTES_MAX (1U << 20)
 
 struct opts {
@@ -53,6 +54,12 @@ static const struct sc_opt options[] = {
 	  .standard = "30s",
 	  .special = "none",
 	  .help = "time limit for --url-cmd and --send-cmd" },
+	{ .name = "source-cmd",
+	  .kind = SC_OPT_TEXT,
+	  .arg = "CMD",
+	  .into = offsetof(struct opts, capture.source_command),
+	  .help = "record the lines that CMD prints instead of a URL, and restart it when it "
+		  "ends" },
 	{ .name = "sse",
 	  .kind = SC_OPT_FLAG,
 	  .into = offsetof(struct opts, capture.sse),
@@ -336,6 +343,37 @@ static int check_data(const struct sc_capture_options *c, struct sc_err *err)
 	return 0;
 }
 
+static int check_source(const struct sc_capture_options *c, struct sc_err *err)
+{
+	const struct sc_client_options *net = &c->connection;
+	const char *url = net->url ? net->url : "";
+	const bool has_request = c->sse || c->data || net->header_count || net->header_file_count ||
+				 net->token_file || net->user_file;
+	const bool is_other_protocol = sc_span_starts_nocase(sc_span_str(url), "tcp://") ||
+				       sc_span_starts_nocase(sc_span_str(url), "udp://") ||
+				       sc_span_starts_nocase(sc_span_str(url), "mqtt://") ||
+				       sc_span_starts_nocase(sc_span_str(url), "mqtts://");
+
+	if (is_other_protocol && !c->url_command)
+		return sc_opt_clash(
+			err, "cannot start",
+			"the URL does not begin with ws://, wss://, http:// or https://",
+			"for TCP, MQTT and others, see --source-cmd in sc-capture(1)");
+	if (!c->source_command || sc_capture_is_side_file(url))
+		return 0;
+	if (!sc_span_trim(sc_span_str(c->source_command)).len)
+		return sc_opt_clash(err, "cannot start", "--source-cmd is empty",
+				    "give a command that prints one message on each line");
+	if (net->url || c->url_command)
+		return sc_opt_clash(err, "cannot start", "--source-cmd takes the place of a URL",
+				    "remove the URL, and put the whole command in quotes");
+	if (has_request || sc_capture_sends(c) || c->codec != SC_CODEC_NONE)
+		return sc_opt_clash(err, "cannot start",
+				    "--source-cmd has no requests, logins, sending or decoding",
+				    "remove those options, and let the command do that");
+	return 0;
+}
+
 static void warn_of_unused(const struct opts *o, const struct sc_capture_options *c)
 {
 	if (!c->store.store)
@@ -376,7 +414,7 @@ static int check(const struct opts *o, const struct sc_capture_options *c, struc
 		  (c->sse || c->envelope || c->data) && sc_capture_sends(c) },
 	};
 
-	if (!c->connection.url && !c->url_command)
+	if (!c->connection.url && !c->url_command && !c->source_command)
 		return sc_opt_clash(err, "cannot start", "URL is missing",
 				    "see 'sc-capture --help'");
 	for (size_t i = 0; i < SC_COUNT(needs); i++)
@@ -388,6 +426,8 @@ static int check(const struct opts *o, const struct sc_capture_options *c, struc
 	if (!c->resume.program && !c->resume.start && mentions_cursor(c))
 		sc_say(SC_WARNING, "{cursor} is sent unchanged; add --resume to replace it");
 	warn_of_unused(o, c);
+	if (check_source(c, err) < 0)
+		return err->code;
 	return c->data ? check_data(c, err) : 0;
 }
 
@@ -430,7 +470,7 @@ static bool has_ended_by(const struct opts *o, const struct sc_capture_result *r
 /* The unit lists the rules of the shipped recipes, since a user's copy has nothing else to mark them. */
 static bool is_lasting_error(const struct opts *o, const struct sc_capture_result *r)
 {
-	const char *path = getenv("SC_LASTING_ERRORS");
+	const char *path = getenv(LASTING_ERRORS);
 	struct sc_textfile file;
 	struct sc_err err;
 	char **words = NULL;
@@ -648,6 +688,9 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 	} else if (result.exit_matched && rc == SC_E_PROTOCOL && is_lasting_error(o, &result)) {
 		sc_say_err(SC_ERROR, err);
 		rc = sc_code_status(SC_E_CONFIG);
+	} else if (result.exit_matched && rc == SC_E_PROTOCOL && getenv(LASTING_ERRORS)) {
+		sc_say(SC_WARNING, "the service will restart this capture; if that cannot help, as "
+				   "after a failed login, add --exit-status 78");
 	}
 	return report_losses(&result, c.store.path,
 			     rc == 0 && result.signo ? 128 + result.signo : rc, err);
@@ -671,5 +714,5 @@ SC_PROGRAM("sc-capture", "print the messages of a WebSocket, server-sent events 
 	   "Connects to URL (ws://, wss://, http://, https://, ws+unix:) and prints each message "
 	   "as one line: JSON byte for byte, anything else in a reversible wrapper. Reconnects "
 	   "with backoff, and can log in, send heartbeats and resume from a cursor. URL may be "
-	   "omitted with --url or --url-cmd.",
+	   "omitted with --url, --url-cmd or --source-cmd.",
 	   "URL", 0, 1, struct opts, options, run, examples, statuses)

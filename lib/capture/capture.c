@@ -77,6 +77,7 @@ void sc_feed_active_opened(struct sc_capture *c, const struct sc_client_opened *
 		report.down_ms = -1;
 	report.number = ++c->monitor.connections;
 	sc_pipe_opened(&c->pipe, &report, NULL);
+	sc_feed_refusal_mark(c);
 	sc_feed_listening_opened(c);
 	sc_resume_expect_replay(&c->resume);
 	if (c->o->resume.program && c->result.lines && !c->resume.rows)
@@ -114,7 +115,8 @@ static void check_final(struct sc_capture *c, const struct sc_client_ended *ende
 		sc_err_next(&err, "restart the capture; if this recurs, raise ulimit -n");
 		sc_pipe_give_up(&c->pipe, &err);
 	} else if (ended->complete && ended->wait_ms < 0 && !c->o->connection.retry.tries) {
-		sc_err_next(&err, "to read one complete response, add --exit-on-close 1000");
+		sc_err_next(&err, "to %s, add --exit-on-close 1000",
+			    c->o->source_command ? "run it once" : "read one complete response");
 		sc_err_field_int(&err, "tries", ended->failures);
 		sc_pipe_note(&c->pipe, &err);
 	} else if (c->monitor.connections && ended->wait_ms < 0 &&

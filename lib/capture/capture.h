@@ -32,6 +32,7 @@ struct sc_capture_options {
 	bool send_follow;                 /* and those that the files gain later */
 	const char *url_command, *send_command; /* for sh, before each connection */
 	int64_t command_ms;               /* their time limit; -1 = none */
+	const char *source_command;       /* for sh, in place of a connection */
 	int64_t send_delay_ms;
 	int send_encoding;
 	const char *heartbeat;

@@ -3,7 +3,7 @@
  *
  * For each connection: connection.c has its client; source.c prepares an attempt, and negotiate.c
  * chooses its request; stream.c splits an HTTP response into messages; sender.c writes to the feed,
- * and follow.c watches its files.
+ * and follow.c watches its files; refusal.c follows the replies; command.c runs --source-cmd.
  *
  * For the capture: rows.c turns messages into output; rules.c reacts to them; sequence.c finds gaps,
  * and foreign.c shows it the rows of other writers; identity.c tells the feeds of one log apart;
@@ -47,6 +47,7 @@ struct sc_feed_sender {
 	struct sc_bytes scratch, decoded;
 	struct sc_timer *pace, *heartbeat;
 	int64_t heartbeat_ms;
+	int64_t subscribed_us; /* when the latest opening message was sent, by the monotonic clock */
 };
 
 struct sc_feed_source {
@@ -87,9 +88,26 @@ struct sc_feed_stream {
 	bool bad;                /* the rest of it is unusable */
 	struct sc_err no_feed;   /* why it is no feed at all; code 0: it may be one */
 	struct sc_span held;     /* its first line, in `jsonl`, while that may be a whole document */
+	struct sc_bytes document; /* all of it, while it may be one value on several lines */
+	bool may_be_document, has_length;
 	struct sc_timer *hold_timer;
 	char last_name[SC_SSE_NAME]; /* of an event of any response; empty before the first */
 	bool warned_names;
+};
+
+struct sc_feed_command {
+	struct sc_child *child;
+	int output_fd;     /* open with `child`, so that the status is known when the output ends */
+	struct sc_err end; /* code 0 unless it has ended by itself */
+	bool has_succeeded, cannot_run;
+};
+
+struct sc_feed_refusal {
+	uint64_t count;   /* of subscriptions that were refused since the handshake */
+	const char *rule; /* that found the last one, or NULL */
+	struct sc_err why;
+	bool has_acceptance;
+	struct sc_timer *timer;
 };
 
 /* It keeps its place across reconnects. */
@@ -103,6 +121,9 @@ struct sc_feed_connection {
 	struct sc_feed_negotiation negotiation;
 	struct sc_feed_stream stream;
 	struct sc_feed_sender sender;
+	struct sc_feed_command command;
+	struct sc_feed_refusal refusal;
+	int64_t handshake_us; /* how long that took, which is at least a round trip */
 	struct sc_timer *follow_timer;
 	struct sc_err reconnect; /* why it is to be dropped; code 0: it is not */
 };
@@ -247,6 +268,18 @@ bool sc_feed_source_sends_cursor(const struct sc_feed_connection *c);
  * A failure replaces the cause in ENDED, whose status and wait are changed to match. */
 int sc_feed_source_ended(struct sc_feed_connection *c, struct sc_client_ended *ended, struct sc_err *err);
 
+int sc_feed_command_start(struct sc_feed_connection *c, struct sc_child_options options,
+			  struct sc_err *err);
+void sc_feed_command_stop(struct sc_feed_connection *c); /* may wait half a second */
+/* Stops it, and makes ENDED describe its end. */
+void sc_feed_command_ended(struct sc_feed_connection *c, struct sc_client_ended *ended);
+
+int sc_feed_refusal_init(struct sc_feed_connection *c, struct sc_err *err);
+/* False if RESULT, of the --exit-on program RULE, is an ordinary match. */
+bool sc_feed_refusal_take(struct sc_feed_connection *c, const char *rule, struct sc_span result);
+void sc_feed_refusal_decide(struct sc_feed_connection *c); /* no acceptance can follow */
+void sc_feed_refusal_mark(struct sc_capture *c);           /* the state of the active connection */
+
 void sc_feed_negotiate_begin(struct sc_feed_connection *c); /* an attempt */
 void sc_feed_negotiate_target(const struct sc_feed_connection *c, struct sc_client_target *target);
 void sc_feed_negotiate_opened(struct sc_feed_connection *c, enum sc_client_format format);
@@ -262,9 +295,14 @@ int sc_feed_stream_read(struct sc_feed_connection *c, struct sc_span *input, str
 			struct sc_err *err);
 /* The same for the held line, once the response has stayed open after it. */
 int sc_feed_stream_release(struct sc_feed_connection *c, struct sc_span *ret_message, struct sc_err *err);
+/* The same for LINE, which is known to be a message. */
+int sc_feed_stream_accept(struct sc_feed_connection *c, struct sc_span line,
+			  struct sc_span *ret_message, struct sc_err *err);
 /* The same for a last line without a newline. If that was cut, ENDED is no longer complete. */
 int sc_feed_stream_finish(struct sc_feed_connection *c, struct sc_client_ended *ended,
 			  struct sc_span *ret_message, struct sc_err *err);
+/* Stops holding a document, and returns it. That is valid until the next response. */
+struct sc_span sc_feed_stream_end_document(struct sc_feed_connection *c);
 
 int sc_feed_rules_init(struct sc_capture *c, struct sc_err *err);
 void sc_feed_rules_done(struct sc_capture *c);
@@ -273,6 +311,8 @@ void sc_feed_rules_run(struct sc_feed_connection *from, struct sc_span message, 
 uint64_t sc_feed_rules_unchecked(const struct sc_capture *c);
 /* After the current batch of messages. DETAIL may be empty. */
 void sc_feed_rules_reconnect(struct sc_feed_connection *c, const char *reason, struct sc_span detail);
+void sc_feed_rules_describe_exit(struct sc_span result, struct sc_err *err);
+void sc_feed_rules_exit(struct sc_feed_connection *from, const char *rule, const struct sc_err *why);
 bool sc_feed_rules_send_cursor(const struct sc_capture *c);
 
 int sc_feed_sequence_check(void *capture, struct sc_span result, struct sc_err *err);
@@ -318,6 +358,8 @@ bool sc_feed_file_is_pipe(const char *path); /* or anything else that can be rea
 /* On failure it warns, and the previous messages remain. */
 void sc_feed_sender_reread(struct sc_feed_connection *c, struct sc_feed_file *file);
 void sc_feed_sender_opened(struct sc_feed_connection *c);
+bool sc_feed_sender_is_done(const struct sc_feed_connection *c); /* with the opening messages */
+int64_t sc_feed_sender_delay_ms(const struct sc_feed_connection *c); /* before the last of them */
 void sc_feed_sender_continue(struct sc_feed_connection *c); /* after `opening` has grown */
 void sc_feed_sender_set_interval(struct sc_feed_connection *c, int64_t heartbeat_ms);
 /* Does nothing without a connection; a failure ends the connection or the capture. */

@@ -55,16 +55,6 @@ static void take_events(struct sc_feed_connection *c, const struct sc_client_mes
 	sc_client_hold_off(c->client, server_wait_ms(c));
 }
 
-static void on_message(void *arg, const struct sc_client_message *message)
-{
-	struct sc_feed_connection *c = arg;
-
-	if (sc_capture_is_http(c))
-		take_events(c, message);
-	else
-		sc_feed_rows_take(c->capture, message);
-}
-
 static void on_batch(void *arg)
 {
 	struct sc_feed_connection *c = arg;
@@ -72,6 +62,38 @@ static void on_batch(void *arg)
 	sc_feed_rows_flush(c->capture);
 	if (c->reconnect.code) /* only now, so that the rest of the batch is printed */
 		sc_feed_connection_drop(c, SC_OUTCOME_FAILED, &c->reconnect);
+}
+
+/* What was held as a possible document is one message if that has proved true, and otherwise lines. */
+static void take_document(struct sc_feed_connection *c, bool is_complete)
+{
+	struct sc_span text = sc_feed_stream_end_document(c), message = { 0 };
+	struct sc_json value;
+	struct sc_err err;
+
+	if (!text.len)
+		return;
+	if (is_complete && sc_json_scan(text, &value, NULL) == 0) {
+		int rc = sc_feed_stream_accept(c, value.text, &message, &err);
+
+		take_event(c, rc, message, &err);
+	} else {
+		take_events(c, &(struct sc_client_message){ text, false, c->stream.piece_us });
+	}
+	on_batch(c);
+}
+
+static void on_message(void *arg, const struct sc_client_message *message)
+{
+	struct sc_feed_connection *c = arg;
+
+	if (!sc_capture_is_http(c)) {
+		sc_feed_rows_take(c->capture, message);
+		return;
+	}
+	if (c->stream.document.len + message->payload.len > c->o->connection.message_max)
+		take_document(c, false);
+	take_events(c, message);
 }
 
 static void take_held_line(void *arg)
@@ -84,6 +106,7 @@ static void take_held_line(void *arg)
 	take_event(c, rc, message, &err);
 	if (rc > 0)
 		on_batch(c);
+	take_document(c, false);
 }
 
 static void take_last_line(struct sc_feed_connection *c, struct sc_client_ended *ended)
@@ -101,6 +124,8 @@ static void on_opened(void *arg, const struct sc_client_opened *opened)
 {
 	struct sc_feed_connection *c = arg;
 
+	c->handshake_us = (opened->took_ms + 1) * 1000;
+	c->refusal = (struct sc_feed_refusal){ .timer = c->refusal.timer };
 	sc_err_clear(&c->reconnect);
 	sc_feed_negotiate_opened(c, opened->format);
 	sc_feed_stream_opened(c, opened);
@@ -118,8 +143,17 @@ static enum sc_client_next on_ended(void *arg, const struct sc_client_ended *end
 	struct sc_err err;
 	int rc;
 
+	if (c->o->source_command)
+		sc_feed_command_ended(c, &report);
+	if (c->o->source_command && report.complete) /* its last line needs no newline */
+		take_events(c, &(struct sc_client_message){ SC_SPAN("\n"), false,
+							    c->stream.piece_us });
+	if (ended->was_open)
+		take_document(c, report.complete);
 	if (ended->was_open && sc_capture_is_jsonl(c) && !c->stream.bad)
 		take_last_line(c, &report);
+	if (ended->was_open && !sc_capture_count_reached(c->capture))
+		sc_feed_refusal_decide(c);
 	rc = c->pipe->ending ? 0 : sc_feed_source_ended(c, &report, &err);
 	if (rc > 0)
 		return SC_CLIENT_AT_ONCE;
@@ -139,7 +173,7 @@ static void on_finished(void *arg, const struct sc_err *err)
 {
 	struct sc_feed_connection *c = arg;
 
-	sc_pipe_finished(c->pipe, err);
+	sc_pipe_finished(c->pipe, err->code && c->command.end.code ? &c->command.end : err);
 }
 
 static void on_warning(void *arg, const char *text)
@@ -181,6 +215,8 @@ int sc_feed_connection_init(struct sc_feed_connection *c, struct sc_capture *cap
 	if (rc == 0)
 		rc = sc_feed_source_init(c, err);
 	if (rc == 0)
+		rc = sc_feed_refusal_init(c, err);
+	if (rc == 0)
 		rc = sc_timer_new(c->pipe->loop, take_held_line, c, &c->stream.hold_timer, err);
 	return rc < 0 ? rc : sc_client_new(c->pipe->loop, &client, &hooks, c, &c->client, err);
 }
@@ -188,6 +224,7 @@ int sc_feed_connection_init(struct sc_feed_connection *c, struct sc_capture *cap
 void sc_feed_connection_done(struct sc_feed_connection *c)
 {
 	sc_client_free(c->client);
+	sc_feed_command_stop(c);
 	sc_feed_source_done(c);
 	sc_feed_sender_done(c);
 	sc_feed_stream_done(c);

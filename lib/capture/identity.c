@@ -47,7 +47,7 @@ static int hash_url(const char *text, uint64_t *ret_hash, struct sc_err *err)
 /* Only 32 bits, because the rest of the request may contain a secret. Never 0. */
 static uint32_t identity_of(const struct sc_capture_options *o, uint64_t url_hash)
 {
-	const char *const texts[] = { o->url_command, o->send_command, o->data };
+	const char *const texts[] = { o->url_command, o->send_command, o->data, o->source_command };
 	uint64_t hash = url_hash;
 
 	for (size_t i = 0; i < SC_COUNT(texts); i++)

@@ -56,6 +56,16 @@ void sc_feed_rows_explain(void *arg)
 				 "%llu message%s arrived, but no row was produced; run without "
 				 "--map to see what the feed sends",
 				 (unsigned long long)r->messages, r->messages == 1 ? "" : "s");
+	else if (c->o->source_command)
+		c->o->events.say(
+			SC_NOTICE, "\"event\":\"no_messages\"",
+			"the command has printed no line; if it buffers its output, run it "
+			"with stdbuf -oL");
+	else if (c->active->stream.sse.has_stray_lines)
+		c->o->events.say(
+			SC_NOTICE, "\"event\":\"no_messages\"",
+			"lines arrive, but they are not server-sent events; to record them, "
+			"use --source-cmd 'curl -sN URL'");
 	else
 		c->o->events.say(SC_NOTICE, "\"event\":\"no_messages\"",
 				 "connected, but no message has arrived; if the feed needs a "
@@ -145,6 +155,8 @@ static int queue_lines(struct sc_capture *c, const struct sc_client_message *mes
 
 static int process(struct sc_capture *c, struct sc_client_message *message, struct sc_err *err)
 {
+	struct sc_feed_refusal *refusal = &c->active->refusal;
+	const uint64_t refusals = refusal->count;
 	bool has_rules;
 	int rc;
 
@@ -167,6 +179,7 @@ static int process(struct sc_capture *c, struct sc_client_message *message, stru
 		sc_pipe_give_up(&c->pipe, &c->sequence.stop);
 	if (rc == 0 && has_rules)
 		sc_feed_rules_run(c->active, message->payload, false);
+	refusal->has_acceptance |= c->line_count && refusal->count == refusals;
 	return rc;
 }
 

@@ -74,19 +74,33 @@ static int set_interval(void *arg, struct sc_span result, struct sc_err *err)
 }
 
 /* Only a string is shown: the message itself may repeat a login. */
+void sc_feed_rules_describe_exit(struct sc_span result, struct sc_err *err)
+{
+	sc_err_set(err, SC_E_PROTOCOL, "stopped capturing", "a message matched --exit-on");
+	if (sc_span_starts(result, SC_SPAN("\"")))
+		sc_peer_quote(err, ": %.*s", (int)result.len, result.data);
+}
+
+void sc_feed_rules_exit(struct sc_feed_connection *from, const char *rule, const struct sc_err *why)
+{
+	struct sc_capture *c = from->capture;
+
+	if (c->pipe.err.code)
+		return;
+	c->result.exit_matched = true;
+	c->result.exit_rule = rule;
+	sc_pipe_give_up(&c->pipe, why);
+}
+
 static int stop(void *arg, struct sc_span result, struct sc_err *err)
 {
 	struct sc_capture *c = arg;
-	bool shown = result.data[0] == '"';
+	const char *rule = c->rules.items[c->rules.running].source;
 
-	if (!truthy(result) || c->pipe.err.code)
+	if (!truthy(result) || sc_feed_refusal_take(c->rules.connection, rule, result))
 		return 0;
-	sc_err_set(err, SC_E_PROTOCOL, "stopped capturing", "a message matched --exit-on");
-	if (shown)
-		sc_peer_quote(err, ": %.*s", (int)result.len, result.data);
-	c->result.exit_matched = true;
-	c->result.exit_rule = c->rules.items[c->rules.running].source;
-	sc_pipe_give_up(&c->pipe, err);
+	sc_feed_rules_describe_exit(result, err);
+	sc_feed_rules_exit(c->rules.connection, rule, err);
 	return 0;
 }
 

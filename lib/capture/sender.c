@@ -304,12 +304,28 @@ static void send_opening(void *arg)
 			return;
 		}
 		s->sent += message.len + 1;
+		s->subscribed_us = sc_mono_us();
 		send_template(c, message);
 		if (c->o->send_delay_ms > 0) {
 			sc_timer_start(s->pace, c->o->send_delay_ms);
 			return;
 		}
 	}
+}
+
+bool sc_feed_sender_is_done(const struct sc_feed_connection *c)
+{
+	return c->sender.sent >= c->sender.opening.len;
+}
+
+int64_t sc_feed_sender_delay_ms(const struct sc_feed_connection *c)
+{
+	struct sc_span rest = sc_bytes_span(&c->sender.opening);
+	int64_t delay_ms = 0;
+
+	for (sc_span_split(&rest, '\0'); rest.len; sc_span_split(&rest, '\0'))
+		delay_ms += c->o->send_delay_ms;
+	return delay_ms;
 }
 
 void sc_feed_sender_continue(struct sc_feed_connection *c)

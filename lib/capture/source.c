@@ -98,13 +98,12 @@ static int put_variable(struct sc_bytes *out, const char *name, const char *valu
 }
 
 /* The cursor comes from the feed, so it goes into the environment and never into the command. */
-static int start_command(struct sc_feed_connection *c, bool gives_url, struct sc_err *err)
+static int start_command(struct sc_feed_connection *c, const char *command, struct sc_err *err)
 {
 	struct sc_feed_source *s = &c->source;
 	const char *env[4] = { NULL };
 	char shell[] = "/bin/sh", flag[] = "-c";
-	char *argv[] = { shell, flag, (char *)(gives_url ? c->o->url_command : c->o->send_command),
-			 NULL };
+	char *argv[] = { shell, flag, (char *)command, NULL };
 	struct sc_child_options options = {
 		.argv = argv, .env = env, .detached = true, .output_max = SC_CAPTURE_TEXT_MAX
 	};
@@ -122,12 +121,15 @@ static int start_command(struct sc_feed_connection *c, bool gives_url, struct sc
 		env[0] = text.data;
 		env[1] = strchr(env[0], '\0') + 1;
 		env[2] = strchr(env[1], '\0') + 1;
-		rc = sc_child_start(c->pipe->loop, &options, on_command_ended, c, &s->child, err);
+		if (c->o->source_command)
+			rc = sc_feed_command_start(c, options, err);
+		else
+			rc = sc_child_start(c->pipe->loop, &options, on_command_ended, c, &s->child,
+					    err);
 	}
 	sc_bytes_wipe(&text);
-	s->child_gives_url = gives_url;
 	s->child_late = false;
-	if (rc == 0 && c->o->command_ms > 0)
+	if (s->child && c->o->command_ms > 0)
 		sc_timer_start(s->child_timer, c->o->command_ms);
 	return rc;
 }
@@ -148,7 +150,8 @@ static int prepare_messages(struct sc_feed_connection *c, struct sc_err *err)
 
 	if (rc < 0)
 		return rc;
-	return c->o->send_command ? start_command(c, false, err) : begin(c, err);
+	c->source.child_gives_url = false;
+	return c->o->send_command ? start_command(c, c->o->send_command, err) : begin(c, err);
 }
 
 static int take_output(struct sc_feed_connection *c, const struct sc_child_end *end,
@@ -220,8 +223,11 @@ void sc_feed_source_prepare(void *connection)
 		s->redirects = 0;
 		s->anonymous = false;
 		s->post = c->o->data != NULL;
-		if (c->o->url_command)
-			rc = start_command(c, true, &err);
+		s->child_gives_url = true;
+		if (c->o->source_command)
+			rc = start_command(c, c->o->source_command, &err);
+		else if (c->o->url_command)
+			rc = start_command(c, c->o->url_command, &err);
 		else if ((rc = set_url(c, sc_span_str(c->url), &err)) == 0)
 			rc = prepare_messages(c, &err);
 	}
@@ -235,7 +241,7 @@ bool sc_feed_source_sends_cursor(const struct sc_feed_connection *c)
 
 	return c->negotiation.format == SC_CLIENT_SSE || s->cursor_in_header || s->cursor_in_url ||
 	       s->cursor_in_body || c->o->url_command || c->o->send_command ||
-	       sc_template_has_cursor(sc_bytes_span(&c->sender.opening)) ||
+	       c->o->source_command || sc_template_has_cursor(sc_bytes_span(&c->sender.opening)) ||
 	       sc_feed_rules_send_cursor(c->capture) ||
 	       (c->o->heartbeat && sc_template_has_cursor(sc_span_str(c->o->heartbeat)));
 }
@@ -295,7 +301,7 @@ int sc_feed_source_init(struct sc_feed_connection *c, struct sc_err *err)
 	sc_bytes_init(&s->header, SC_CAPTURE_TEXT_MAX);
 	s->cursor_in_body = c->o->data && sc_capture_has_cursor(c->o) &&
 			    sc_template_has_cursor(sc_span_str(c->o->data));
-	if (!c->o->url_command)
+	if (c->url && !c->o->url_command)
 		rc = set_url(c, sc_span_str(c->url), err);
 	if (rc < 0 && c->capture->awaits_log &&
 	    s->cursor_in_url) /* the log may supply the cursor */

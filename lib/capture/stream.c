@@ -11,18 +11,22 @@
 #define TRIED "cannot read the feed"
 #define NOT_JSON "is neither server-sent events nor JSON Lines"
 #define DOCUMENT "is a single JSON document"
-#define HOLD_MS 1000 /* a response that stays open so long after its first line is a feed */
+#define HOLD_MS 1000      /* a response that stays open so long after its first line is a feed */
+#define DOCUMENT_MS 10000 /* the same after the start of a document of unknown length */
 
 void sc_feed_stream_init(struct sc_feed_connection *c)
 {
 	sc_bytes_init(&c->stream.envelope, SIZE_MAX / 4);
 	sc_sse_init(&c->stream.sse, c->o->connection.message_max);
+	c->stream.sse.accepts_json_lines = true;
+	sc_bytes_init(&c->stream.document, SIZE_MAX / 4);
 	sc_jsonl_init(&c->stream.jsonl, c->o->connection.message_max);
 }
 
 void sc_feed_stream_done(struct sc_feed_connection *c)
 {
 	sc_jsonl_done(&c->stream.jsonl);
+	sc_bytes_done(&c->stream.document);
 	sc_sse_done(&c->stream.sse);
 	sc_bytes_done(&c->stream.envelope);
 }
@@ -30,7 +34,12 @@ void sc_feed_stream_done(struct sc_feed_connection *c)
 void sc_feed_stream_opened(struct sc_feed_connection *c, const struct sc_client_opened *opened)
 {
 	struct sc_feed_stream *s = &c->stream;
+	const struct sc_httphead head = { .fields = opened->headers };
+	struct sc_span length;
 
+	sc_timer_stop(s->hold_timer);
+	s->may_be_document = opened->format == SC_CLIENT_JSONL && !c->o->source_command;
+	s->has_length = s->may_be_document && sc_httphead_find(&head, "Content-Length", 0, &length);
 	s->events = 0;
 	s->bad = false;
 	s->unproven = opened->format == SC_CLIENT_UNDECLARED;
@@ -51,12 +60,15 @@ static int refuse(struct sc_feed_connection *c, const char *what, struct sc_span
 	if (line.len && !c->o->url_command && sc_utf8_valid(line) && sc_http_text(line))
 		sc_peer_quote(&s->no_feed, " ('%.*s')", (int)line.len, line.data);
 	if (s->type[0]) {
-		sc_err_next(&s->no_feed,
-			    "check the URL; to record its lines anyway, add --header 'Accept: %s'",
-			    s->type);
+		sc_err_next(
+			&s->no_feed,
+			"check the URL; to poll it, see --source-cmd in sc-capture(1); to record "
+			"the response anyway, add --header 'Accept: %s'",
+			s->type);
 		sc_peer_mark_advice(&s->no_feed);
 	} else {
-		sc_err_next(&s->no_feed, "check the URL");
+		sc_err_next(&s->no_feed,
+			    "check the URL; to poll it, see --source-cmd in sc-capture(1)");
 	}
 	sc_err_field_int(&s->no_feed, "http_status", 200);
 	s->bad = true;
@@ -119,8 +131,8 @@ static int to_message(struct sc_feed_connection *c, struct sc_sse_event event,
 	return 1;
 }
 
-static int accept_line(struct sc_feed_connection *c, struct sc_span line,
-		       struct sc_span *ret_message, struct sc_err *err)
+int sc_feed_stream_accept(struct sc_feed_connection *c, struct sc_span line,
+			  struct sc_span *ret_message, struct sc_err *err)
 {
 	c->stream.unproven = false;
 	c->stream.held.len = 0;
@@ -130,7 +142,7 @@ static int accept_line(struct sc_feed_connection *c, struct sc_span line,
 int sc_feed_stream_release(struct sc_feed_connection *c, struct sc_span *ret_message,
 			   struct sc_err *err)
 {
-	return c->stream.held.len ? accept_line(c, c->stream.held, ret_message, err) : 0;
+	return c->stream.held.len ? sc_feed_stream_accept(c, c->stream.held, ret_message, err) : 0;
 }
 
 /*
@@ -146,7 +158,7 @@ static int take_line(struct sc_feed_connection *c, struct sc_span line, struct s
 	if (s->unproven && sc_json_scan(line, &value, NULL) < 0)
 		return refuse(c, NOT_JSON, line);
 	if (!s->unproven || c->negotiation.settled)
-		return accept_line(c, line, ret_message, err);
+		return sc_feed_stream_accept(c, line, ret_message, err);
 	s->held = line;
 	c->capture->had_activity = true;
 	sc_timer_start(s->hold_timer, HOLD_MS);
@@ -162,6 +174,41 @@ static int read_after_held(struct sc_feed_connection *c, struct sc_span *input,
 	return input->len ? sc_feed_stream_release(c, ret_message, err) : 0;
 }
 
+static bool begins_document(struct sc_span line)
+{
+	const char first = sc_json_trim(line).data[0];
+	struct sc_json value;
+
+	return (first == '{' || first == '[') && sc_json_scan(line, &value, NULL) < 0;
+}
+
+static int hold_document(struct sc_feed_connection *c, struct sc_span line, struct sc_err *err)
+{
+	struct sc_feed_stream *s = &c->stream;
+
+	if (!s->has_length)
+		sc_timer_start(s->hold_timer, DOCUMENT_MS);
+	return SC_BYTES_JOIN(&s->document, line, SC_SPAN("\n")) < 0 ? sc_err_nomem(err, TRIED) : 0;
+}
+
+static int extend_document(struct sc_feed_connection *c, struct sc_span *input, struct sc_err *err)
+{
+	int rc = SC_BYTES_JOIN(&c->stream.document, *input);
+
+	input->len = 0;
+	c->capture->had_activity = true;
+	return rc < 0 ? sc_err_nomem(err, TRIED) : 0;
+}
+
+struct sc_span sc_feed_stream_end_document(struct sc_feed_connection *c)
+{
+	const struct sc_span text = sc_bytes_span(&c->stream.document);
+
+	c->stream.may_be_document = false;
+	c->stream.document.len = 0;
+	return text;
+}
+
 static int read_line(struct sc_feed_connection *c, struct sc_span *input,
 		     struct sc_span *ret_message, struct sc_err *err)
 {
@@ -174,6 +221,8 @@ static int read_line(struct sc_feed_connection *c, struct sc_span *input,
 		sc_err_next(&s->no_feed, "check the URL, or raise --max-message");
 		return 0;
 	}
+	if (rc > 0 && s->may_be_document && !s->events && begins_document(line))
+		return hold_document(c, line, err);
 	return rc <= 0 ? rc : take_line(c, line, ret_message, err);
 }
 
@@ -184,6 +233,8 @@ int sc_feed_stream_read(struct sc_feed_connection *c, struct sc_span *input,
 	size_t used = 0;
 	int rc;
 
+	if (c->stream.document.len)
+		return extend_document(c, input, err);
 	if (c->stream.held.len)
 		return read_after_held(c, input, ret_message, err);
 	if (sc_capture_is_jsonl(c))
@@ -215,6 +266,9 @@ int sc_feed_stream_finish(struct sc_feed_connection *c, struct sc_client_ended *
 	if (had_no_line)
 		return refuse(c, NOT_JSON, sc_bytes_span(&s->jsonl.line));
 	if (!c->pipe->ending)
-		sc_pipe_warning(c->pipe, "the response ended inside a line, which was dropped");
+		sc_pipe_warning(c->pipe,
+				c->o->source_command
+					? "the command ended inside a line, which was dropped"
+					: "the response ended inside a line, which was dropped");
 	return 0;
 }

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "base/base64.h"
+#include "json/scan.h"
 
 void sc_sse_init(struct sc_sse *s, size_t data_max)
 {
@@ -28,6 +29,7 @@ void sc_sse_begin(struct sc_sse *s)
 	sc_bytes_clear(&s->data);
 	s->name[0] = '\0';
 	s->has_data = s->has_id = s->after_cr = s->begun = s->told = false;
+	s->had_data = s->has_stray_lines = false;
 }
 
 static int too_long(const struct sc_bytes *b, struct sc_err *err)
@@ -59,7 +61,7 @@ static int take_field(struct sc_sse *s, struct sc_span line, struct sc_err *err)
 		if ((s->has_data && sc_bytes_putc(&s->data, '\n') < 0) ||
 		    sc_bytes_put(&s->data, value.data, value.len) < 0)
 			return too_long(&s->data, err);
-		s->has_data = true;
+		s->has_data = s->had_data = true;
 	} else if (sc_span_is(name, "id") && !memchr(value.data, '\0', value.len)) {
 		sc_bytes_clear(&s->next_id);
 		if (sc_bytes_put(&s->next_id, value.data, value.len) < 0)
@@ -67,8 +69,18 @@ static int take_field(struct sc_sse *s, struct sc_span line, struct sc_err *err)
 		s->has_id = true;
 	} else if (sc_span_is(name, "retry") && sc_u64_parse(value, &ms) && ms <= INT32_MAX) {
 		s->retry_ms = (int64_t)ms;
+	} else {
+		s->has_stray_lines |= sc_span_trim(line).len > 0;
 	}
 	return 0;
+}
+
+/* MinIO's notifications, for example, are JSON Lines with the type of an event stream. */
+static bool is_json_line(const struct sc_sse *s, struct sc_span line)
+{
+	struct sc_json value;
+
+	return s->accepts_json_lines && !s->had_data && sc_json_scan(line, &value, NULL) == 0;
 }
 
 /* 1: the line ends an event that has data. */
@@ -79,6 +91,8 @@ static int take_line(struct sc_sse *s, struct sc_span line, struct sc_err *err)
 	if (!s->begun && line.len >= 3 && !memcmp(line.data, "\xef\xbb\xbf", 3))
 		line = sc_span(line.data + 3, line.len - 3);
 	s->begun = true;
+	if (is_json_line(s, line))
+		return SC_BYTES_JOIN(&s->data, line) < 0 ? too_long(&s->data, err) : 1;
 	if (line.len)
 		return line.data[0] == ':' ? 0 : take_field(s, line, err);
 	if (s->has_id) {

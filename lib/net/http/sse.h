@@ -25,6 +25,9 @@ struct sc_sse {
 	int64_t retry_ms;        /* the last retry field, or 0 */
 	char name[SC_SSE_NAME];  /* truncated if longer */
 	bool has_data, has_id, after_cr, begun, told;
+	bool accepts_json_lines; /* set by the caller: before any data field, such a line is an event */
+	bool had_data;           /* in this stream */
+	bool has_stray_lines;    /* that are neither a known field nor a comment */
 };
 
 struct sc_sse_event {

@@ -290,6 +290,10 @@ static int start(struct sc_child *c, const struct sc_child_options *o)
 
 	if (rc == 0 && o->output_max)
 		rc = make_pipe(&c->output.fd, &ends.out, true);
+	if (rc == 0 && o->output_fd) {
+		ends.out = fcntl(*o->output_fd, F_DUPFD_CLOEXEC, 0);
+		rc = ends.out < 0 ? errno : 0;
+	}
 	if (rc == 0 && o->errors_max)
 		rc = make_pipe(&c->errors.fd, &ends.err, true);
 	if (rc == 0)

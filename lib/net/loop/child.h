@@ -30,6 +30,7 @@ struct sc_child_options {
 	struct sc_span preface, input; /* written in this order, once the loop runs again */
 	bool watches_input;      /* find out whether it reads all of that */
 	size_t output_max;       /* gather its standard output up to this; 0: it is ours */
+	const int *output_fd;    /* without output_max, its standard output; or NULL */
 	size_t errors_max;       /* the same of its standard error */
 };
 

@@ -184,6 +184,9 @@ struct sc_client_target {
 };
 /* Continues the attempt after `prepare`. A failure goes to `ended`. */
 void sc_client_begin(struct sc_client *client, const struct sc_client_target *target);
+/* The same with a pipe that does not block, which it closes. Its bytes count as a response of JSON
+ * Lines. NAME is that of its writer, for messages. */
+void sc_client_read_pipe(struct sc_client *client, int fd, const char *name);
 
 bool sc_client_is_open(const struct sc_client *client); /* messages can be sent */
 /* It is open, and no hang-up or failed write has shown that the peer is gone. A paused client stays

@@ -135,7 +135,7 @@ void sc_client_link_opened(struct sc_client *c, struct sc_span headers)
 	struct sc_link *l = c->link;
 	struct sc_rotation_server *server = sc_rotation_current(&c->rotation);
 	int64_t now = l->opened_us;
-	char place[SC_TRANSPORT_WHERE];
+	char place[SC_TRANSPORT_WHERE] = "";
 	struct sc_client_opened opened = {
 		.where = l->net.where,
 		.place = place,
@@ -151,8 +151,9 @@ void sc_client_link_opened(struct sc_client *c, struct sc_span headers)
 		.new_server = server && !server->reached,
 	};
 
-	put_place(l, place, sizeof(place));
-	if (c->number == 1 || opened.new_server)
+	if (!l->net.is_pipe)
+		put_place(l, place, sizeof(place));
+	if (!l->net.is_pipe && (c->number == 1 || opened.new_server))
 		warn_about(c, l);
 	if (server)
 		server->reached = true;

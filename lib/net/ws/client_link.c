@@ -27,7 +27,7 @@ static void set_cause(struct sc_link *l, const struct sc_err *err)
 	l->caused = true;
 	l->cause = *err;
 	if (err->code != SC_OK && err->object[0] == '\0' && l->net.where[0])
-		sc_err_on(&l->cause, "server", l->net.where);
+		sc_err_on(&l->cause, l->net.is_pipe ? "the command of" : "server", l->net.where);
 	sc_scheme_doubt(&l->net, &l->cause);
 }
 
@@ -616,6 +616,18 @@ void sc_link_begin(struct sc_link *l)
 		deadline(l, c->o.connect_ms);
 }
 
+void sc_client_read_pipe(struct sc_client *c, int fd, const char *name)
+{
+	struct sc_link *l = c->link;
+
+	l->net.fd = fd;
+	l->net.is_pipe = true;
+	snprintf(l->net.where, sizeof(l->net.where), "%s", name);
+	l->format = SC_CLIENT_JSONL;
+	opened(l, SC_SPAN(""));
+	sc_link_watch(l);
+}
+
 void sc_link_resume(struct sc_link *l)
 {
 	if (l->state != SC_LINK_OPEN)
@@ -651,7 +663,12 @@ void sc_link_close(struct sc_link *l, uint16_t code, const char *reason)
 	struct sc_err none;
 
 	sc_err_clear(&none);
-	if (l->state < SC_LINK_OPEN || !l->ws) {
+	if (l->net.is_pipe && l->client->finishing) { /* close_late reads what the pipe holds */
+		set_cause(l, &none);
+		l->state = SC_LINK_CLOSING;
+		l->deadline_us = sc_mono_us();
+		sc_link_arm(l);
+	} else if (l->state < SC_LINK_OPEN || !l->ws) {
 		sc_link_fail(l, &none);
 	} else if (l->state == SC_LINK_OPEN) {
 		set_cause(l, &none);

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <unistd.h>
 
 #include "base/file.h"
 
@@ -18,10 +19,15 @@ static ssize_t socket_result(ssize_t n, int would_block, struct sc_err *err)
 	return sc_err_sys(err, SC_E_UNAVAILABLE, errno, "lost the connection to");
 }
 
+static ssize_t read_plain(const struct sc_transport *t, void *data, size_t size)
+{
+	return t->is_pipe ? read(t->fd, data, size) : recv(t->fd, data, size, 0);
+}
+
 ssize_t sc_transport_read(struct sc_transport *t, void *data, size_t size, struct sc_err *err)
 {
 	ssize_t n = t->top ? sc_tls_read(t->top, data, size, err)
-			   : socket_result(recv(t->fd, data, size, 0), SC_TLS_READ, err);
+			   : socket_result(read_plain(t, data, size), SC_TLS_READ, err);
 
 	t->read_wants_write = n == SC_TLS_WRITE;
 	t->heard |= n > 0 && t->state == SC_TRANSPORT_READY;

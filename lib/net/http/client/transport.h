@@ -38,6 +38,7 @@ struct sc_transport { /* zero it, set fd to -1 and initialize `out` */
 	char where[SC_TRANSPORT_WHERE];     /* "host:port through proxy host:port" */
 	struct sc_dial *dial;
 	int fd;
+	bool is_pipe;                       /* set by the caller with `fd`, in place of a dial */
 	struct sc_tls *proxy_tls, *tls, *top; /* top: the one to talk through, or NULL */
 	struct sc_proxy_talk talk;
 	bool read_wants_write, write_wants_read;

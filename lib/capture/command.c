@@ -1,0 +1,101 @@
+/* capture/command.c: --source-cmd, whose output takes the place of a response of JSON Lines. */
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/file.h"
+#include "capture/capture_internal.h"
+
+#define OPTION "--source-cmd"
+#define TRIED "stopped reading"
+#define TERM_MS 500 /* from SIGTERM to SIGKILL */
+#define POLL_MS 5
+
+enum { SHELL_CANNOT_EXECUTE = 126, SHELL_NOT_FOUND = 127 };
+
+/* A process that outlived this would repeat the messages of the next run, or consume them. */
+static void end_group(pid_t leader)
+{
+	kill(-leader, SIGTERM);
+	for (int waited_ms = 0; waited_ms < TERM_MS; waited_ms += POLL_MS) {
+		(void)waitpid(leader, NULL, WNOHANG);
+		if (kill(-leader, 0) < 0)
+			return;
+		(void)poll(NULL, 0, POLL_MS);
+	}
+	kill(-leader, SIGKILL);
+	(void)waitpid(leader, NULL, 0);
+}
+
+void sc_feed_command_stop(struct sc_feed_connection *c)
+{
+	struct sc_feed_command *command = &c->command;
+
+	if (!command->child)
+		return;
+	end_group(sc_child_pid(command->child));
+	sc_child_free(command->child);
+	command->child = NULL;
+	sc_close(&command->output_fd);
+}
+
+static void on_exit_of_command(void *arg, const struct sc_child_end *end)
+{
+	struct sc_feed_connection *c = arg;
+	struct sc_feed_command *command = &c->command;
+	const int status = WIFEXITED(end->status) ? WEXITSTATUS(end->status) : -1;
+
+	command->has_succeeded = sc_child_result(end, TRIED, &command->end) == 0;
+	if (command->has_succeeded)
+		sc_err_set(&command->end, SC_E_UNAVAILABLE, TRIED, "it ended with status 0");
+	command->end.code = SC_E_UNAVAILABLE;
+	sc_err_on(&command->end, "the command of", OPTION);
+	command->cannot_run = status == SHELL_CANNOT_EXECUTE || status == SHELL_NOT_FOUND;
+	sc_feed_command_stop(c);
+}
+
+int sc_feed_command_start(struct sc_feed_connection *c, struct sc_child_options options,
+			  struct sc_err *err)
+{
+	struct sc_feed_command *command = &c->command;
+	int ends[2], rc;
+
+	if (pipe2(ends, O_CLOEXEC) < 0)
+		return sc_err_sys(err, SC_E_IO, errno, "cannot create a pipe for " OPTION);
+	(void)sc_set_nonblock(ends[0], true);
+	*command = (struct sc_feed_command){ .output_fd = ends[1] };
+	options.output_max = 0;
+	options.output_fd = &command->output_fd;
+	rc = sc_child_start(c->pipe->loop, &options, on_exit_of_command, c, &command->child, err);
+	if (rc < 0) {
+		close(ends[0]);
+		close(ends[1]);
+		return rc;
+	}
+	sc_client_read_pipe(c->client, ends[0], OPTION);
+	return 0;
+}
+
+void sc_feed_command_ended(struct sc_feed_connection *c, struct sc_client_ended *ended)
+{
+	struct sc_feed_command *command = &c->command;
+
+	sc_feed_command_stop(c);
+	if (!ended->was_open || !command->end.code || c->stream.bad || c->reconnect.code)
+		return;
+	ended->err = &command->end;
+	ended->complete = command->has_succeeded;
+	if (command->has_succeeded)
+		sc_client_credit(c->client, SC_OUTCOME_BRIEF);
+	if (command->cannot_run && !c->capture->result.messages) {
+		command->end.code = SC_E_CONFIG;
+		sc_err_next(&command->end, "install the program, or correct its name");
+		sc_pipe_give_up(c->pipe, &command->end);
+	} else if (ended->wait_ms < 0 && !command->has_succeeded) {
+		sc_err_next(&command->end,
+			    "check the command, or allow more attempts with --retry");
+	}
+}
