@@ -203,6 +203,22 @@ static const struct sc_opt options[] = {
 	  .help = "connect only as the leader of the replicated log in s3://BUCKET/PREFIX" },
 	SC_LEADER_OPTIONS(struct opts),
 	SC_FOLLOWER_OPTIONS(struct opts),
+	SC_OPT_GROUP("Standby connection"),
+	{ .name = "standby",
+	  .kind = SC_OPT_FLAG,
+	  .into = offsetof(struct opts, capture.standby),
+	  .help = "keep a second connection, and continue from it when the first one fails" },
+	{ .name = "standby-url",
+	  .kind = SC_OPT_TEXT,
+	  .arg = "URL",
+	  .into = offsetof(struct opts, capture.standby_url),
+	  .help = "open the second connection to URL; implies --standby" },
+	{ .name = "standby-key",
+	  .kind = SC_OPT_TEXT,
+	  .arg = "JQ",
+	  .into = offsetof(struct opts, capture.standby_key),
+	  .help = "compare messages by the result of JQ instead of their bytes; implies "
+		  "--standby" },
 	SC_OPT_GROUP("Resuming"),
 	{ .name = "resume",
 	  .kind = SC_OPT_TEXT,
@@ -374,6 +390,24 @@ static int check_source(const struct sc_capture_options *c, struct sc_err *err)
 	return 0;
 }
 
+static int check_standby(const struct sc_capture_options *c, struct sc_err *err)
+{
+	if (c->resume.program || c->resume.start)
+		return sc_opt_clash(
+			err, "cannot start", "--standby excludes --resume and --resume-start",
+			"remove --standby: a feed that resumes replays what was missed");
+	if (c->stored_replies.count)
+		return sc_opt_clash(err, "cannot start", "--standby excludes --reply-stored",
+				    "remove --standby: the feed resends what was not acknowledged");
+	if (c->source_command)
+		return sc_opt_clash(err, "cannot start", "--standby excludes --source-cmd",
+				    "remove --standby");
+	if (c->standby_url && c->url_command)
+		return sc_opt_clash(err, "cannot start", "--standby-url excludes --url-cmd",
+				    "use --standby, which runs the command for each connection");
+	return 0;
+}
+
 static void warn_of_unused(const struct opts *o, const struct sc_capture_options *c)
 {
 	if (!c->store.store)
@@ -426,7 +460,7 @@ static int check(const struct opts *o, const struct sc_capture_options *c, struc
 	if (!c->resume.program && !c->resume.start && mentions_cursor(c))
 		sc_say(SC_WARNING, "{cursor} is sent unchanged; add --resume to replace it");
 	warn_of_unused(o, c);
-	if (check_source(c, err) < 0)
+	if (check_source(c, err) < 0 || (c->standby && check_standby(c, err) < 0))
 		return err->code;
 	return c->data ? check_data(c, err) : 0;
 }
@@ -654,6 +688,7 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 	c.codec = (enum sc_codec)o->codec;
 	c.count = (uint64_t)o->count;
 	c.exit_is_normal = o->has_exit_status && !o->exit_status;
+	c.standby |= c.standby_url || c.standby_key;
 	c.fd = STDOUT_FILENO;
 	c.events.say = sc_say_fields;
 	sc_net_opts_fill(&o->net, &c.connection);

@@ -28,6 +28,8 @@ static void close_connection(struct sc_capture *c)
 	c->receipts.awaited = false;
 	c->excess_bytes = 0;
 	sc_feed_listening_stop(c);
+	if (c->o->standby)
+		sc_client_close(c->standby.connection->client, code, "");
 	if (sc_capture_count_reached(c))
 		sc_client_close(c->pipe.client, code, "");
 	else
@@ -91,18 +93,28 @@ void sc_feed_active_opened(struct sc_capture *c, const struct sc_client_opened *
 	sc_feed_rows_expect(c);
 }
 
-/* Ends the capture if the feed has asked not to be reconnected to, or no attempt can succeed. */
-static void check_final(struct sc_capture *c, const struct sc_client_ended *ended)
+/* The code by which ENDED matches --exit-on-close, or 0. */
+static unsigned matching_close_code(const struct sc_capture *c, const struct sc_client_ended *ended)
 {
 	/* A complete response matches 1000, and also 1006, as it has no close frame. */
 	const unsigned code = ended->complete && c->o->exit_on_close[1000] ? 1000
 									   : ended->close_code;
+
+	return code < SC_CAPTURE_CLOSE_CODES && c->o->exit_on_close[code] ? code : 0;
+}
+
+/* Ends the capture if the feed has asked not to be reconnected to, or no attempt can succeed. */
+static void check_final(struct sc_capture *c, const struct sc_client_ended *ended)
+{
+	const unsigned code = matching_close_code(c, ended);
 	struct sc_err err = *ended->err;
 
 	if (sc_capture_is_http(c->active) && ended->status == 204) {
 		c->no_content = true;
 		sc_pipe_end(&c->pipe);
-	} else if (code < SC_CAPTURE_CLOSE_CODES && c->o->exit_on_close[code]) {
+	} else if (code) {
+		if (code != 1000 && sc_feed_standby_excuses_exit(c))
+			return;
 		c->result.exit_matched = true;
 		c->result.exit_close_code = code;
 		err.code = SC_E_PROTOCOL;
@@ -145,8 +157,12 @@ static void check_session(struct sc_capture *c, const struct sc_client_ended *en
 
 enum sc_client_next sc_feed_active_ended(struct sc_capture *c, const struct sc_client_ended *ended)
 {
+	if (!c->pipe.ending && !matching_close_code(c, ended) &&
+	    sc_feed_standby_take_over(c, ended))
+		return SC_CLIENT_REST;
 	if (!c->pipe.ending)
 		check_final(c, ended);
+	sc_feed_standby_active_failed(c);
 	sc_feed_listening_ended(c, ended);
 	if (!c->pipe.ending && ended->wait_ms >= 0)
 		check_session(c, ended);
@@ -192,7 +208,7 @@ static int open_output(struct sc_capture *c, struct sc_err *err)
 		.log = c->o->log,
 		.store = c->o->store,
 		.exclusive = c->o->store.store && c->o->resume.program,
-		.has_arrivals = sc_capture_interval_ms(c) > 0,
+		.has_arrivals = sc_capture_dates_rows(c),
 		.report = &c->report,
 		.ready = on_log_ready,
 		.stored = on_stored,
@@ -241,6 +257,8 @@ static int set_up(struct sc_capture *c, struct sc_err *err)
 	if (rc == 0)
 		rc = sc_feed_connection_init(c->active, c, c->o->connection.url, err);
 	c->pipe.client = c->active->client;
+	if (rc == 0 && c->o->standby)
+		rc = sc_feed_standby_init(c, err);
 	return rc < 0 ? rc : open_output(c, err); /* last, so that a usage error creates no log */
 }
 
@@ -319,8 +337,8 @@ int sc_capture_run(const struct sc_capture_options *options, struct sc_capture_r
 		   struct sc_err *err)
 {
 	const char *log = options->store.path;
-	struct sc_feed_connection first = { .client = NULL };
-	struct sc_capture c = { .o = options, .active = &first };
+	struct sc_feed_connection first = { .client = NULL }, second = first;
+	struct sc_capture c = { .o = options, .active = &first, .standby.connection = &second };
 	int rc;
 
 	if (log)
@@ -340,7 +358,8 @@ int sc_capture_run(const struct sc_capture_options *options, struct sc_capture_r
 	if (log)
 		sc_feed_report_end(&c.report, has_failed(&c, rc) ? err : NULL);
 	sc_feed_monitor_done(&c, has_failed(&c, rc));
-	sc_feed_connection_done(&first);
+	sc_feed_connection_done(c.active);
+	sc_feed_standby_done(&c);
 	sc_pipe_done(&c.pipe);
 	sc_feed_rules_done(&c);
 	sc_feed_sequence_done(&c);

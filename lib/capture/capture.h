@@ -33,6 +33,8 @@ struct sc_capture_options {
 	const char *url_command, *send_command; /* for sh, before each connection */
 	int64_t command_ms;               /* their time limit; -1 = none */
 	const char *source_command;       /* for sh, in place of a connection */
+	bool standby;                     /* keep a second connection */
+	const char *standby_url, *standby_key;
 	int64_t send_delay_ms;
 	int send_encoding;
 	const char *heartbeat;

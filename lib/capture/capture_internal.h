@@ -8,7 +8,7 @@
  * For the capture: rows.c turns messages into output; rules.c reacts to them; sequence.c finds gaps,
  * and foreign.c shows it the rows of other writers; identity.c tells the feeds of one log apart;
  * monitor.c writes the metrics and the progress line; listening.c and receipts.c talk to the ledger
- * of --log.
+ * of --log; standby.c decides which of two connections is the active one.
  *
  * Each `done` accepts a part that is zeroed or half initialized.
  */
@@ -20,6 +20,7 @@
 #include "base/clock.h"
 #include "capture/capture.h"
 #include "capture/ledger.h"
+#include "capture/pairing.h"
 #include "net/http/jsonl.h"
 #include "net/http/metrics_file.h"
 #include "net/http/sse.h"
@@ -110,7 +111,7 @@ struct sc_feed_refusal {
 	struct sc_timer *timer;
 };
 
-/* It keeps its place across reconnects. */
+/* It lasts across reconnects, and across changes between active and standby. */
 struct sc_feed_connection {
 	struct sc_capture *capture;
 	struct sc_pipe *pipe;               /* the capture's */
@@ -123,9 +124,35 @@ struct sc_feed_connection {
 	struct sc_feed_sender sender;
 	struct sc_feed_command command;
 	struct sc_feed_refusal refusal;
+	int64_t opened_us;    /* by the monotonic clock */
 	int64_t handshake_us; /* how long that took, which is at least a round trip */
 	struct sc_timer *follow_timer;
 	struct sc_err reconnect; /* why it is to be dropped; code 0: it is not */
+	bool needs_fresh_start;  /* a new subscription must follow it, not the standby */
+	bool is_ignored;         /* it was closed as a standby, and its last messages do not count */
+};
+
+enum sc_feed_sent { SC_SENT_OPENING, SC_SENT_REPLY, SC_SENT_HEARTBEAT };
+
+/* Its times are from the monotonic clock, except for one. */
+struct sc_feed_standby {
+	struct sc_pairing *pairing; /* NULL without --standby */
+	struct sc_feed_connection *connection;
+	struct sc_feed_program key;
+	struct sc_timer *timer;
+	int64_t clock_us;     /* up to which time has passed for the pairing */
+	int64_t started_us;   /* its present attempt, or 0 */
+	int64_t due_us;       /* the earliest next one */
+	int64_t notice_us;    /* when the active connection matched --reconnect-on, or 0 */
+	int64_t unwatched_us; /* wall clock: the start of the last period without a ready standby */
+	uint64_t rows;        /* of this attempt */
+	uint64_t switches;
+	int64_t failures, evictions;
+	bool is_ready, was_ready; /* the latter at any time in this run */
+	bool is_refused;          /* it has matched --exit-on */
+	bool active_has_failed;   /* and has not been open since */
+	bool was_blocked;         /* the output, since the last tick */
+	bool has_warned;          /* that the messages do not pair */
 };
 
 struct sc_feed_rules {
@@ -150,6 +177,10 @@ struct sc_feed_listening {
 	/* Why the last connection ended, unless it was healthy. The next one is then not presumed to work. */
 	struct sc_err thrown_out;
 	int64_t opened_us;             /* the last connection */
+	int64_t subscribed_us;         /* when the feed can have all its opening messages */
+	int64_t delivered_us[2];       /* its last two rows that were no heartbeats, newest first */
+	bool has_digits;               /* some row of this run had one */
+	bool is_resumed;               /* it has asked for what the last one missed */
 	int64_t deaf_us;               /* when the last outage began; 0: before this run */
 	char reason[320];              /* for it */
 	int64_t marked_us;             /* the last arrival that the ledger was told of */
@@ -178,6 +209,7 @@ struct sc_capture {
 	struct sc_pipe pipe; /* first */
 	const struct sc_capture_options *o;
 	struct sc_feed_connection *active; /* whose messages are recorded; `pipe` has its client */
+	struct sc_feed_standby standby;
 	struct sc_feed_rules rules;
 	struct sc_feed_monitor monitor;
 	struct sc_feed_sequence sequence;
@@ -222,6 +254,17 @@ static inline bool sc_capture_has_cursor(const struct sc_capture_options *o)
 	return o->resume.program || o->resume.start;
 }
 
+static inline bool sc_feed_is_active(const struct sc_feed_connection *c)
+{
+	return c == c->capture->active;
+}
+
+/* Rows are dated by their arrival if they may reach a local log much later. */
+static inline bool sc_capture_dates_rows(const struct sc_capture *c)
+{
+	return c->o->store.path && !c->o->store.store && (c->o->standby || sc_capture_interval_ms(c));
+}
+
 /* The feed is server-sent events or JSON Lines. */
 static inline bool sc_capture_is_http(const struct sc_feed_connection *c)
 {
@@ -246,7 +289,8 @@ enum sc_client_next sc_feed_active_ended(struct sc_capture *c, const struct sc_c
 
 int sc_feed_rows_init(struct sc_capture *c, struct sc_err *err);
 void sc_feed_rows_expect(struct sc_capture *c); /* from a new connection */
-void sc_feed_rows_take(struct sc_capture *c, const struct sc_client_message *message);
+/* IS_NEW is false if the rules have reacted to it already. */
+void sc_feed_rows_take(struct sc_capture *c, const struct sc_client_message *message, bool is_new);
 void sc_feed_rows_reject(struct sc_capture *c, const struct sc_err *err); /* a message is lost */
 void sc_feed_rows_flush(struct sc_capture *c); /* after a batch of messages */
 void sc_feed_rows_resume(void *arg);           /* the capture's output has space again */
@@ -257,6 +301,23 @@ int sc_feed_connection_init(struct sc_feed_connection *c, struct sc_capture *cap
 void sc_feed_connection_done(struct sc_feed_connection *c);
 void sc_feed_connection_drop(struct sc_feed_connection *c, enum sc_outcome least,
 			     const struct sc_err *cause);
+void sc_feed_connection_obey_rules(struct sc_feed_connection *c); /* drops it if one asked for that */
+
+int sc_feed_standby_init(struct sc_capture *c, struct sc_err *err);
+void sc_feed_standby_done(struct sc_capture *c);
+/* These three are for both connections. The first may exchange their roles. */
+void sc_feed_standby_opened(struct sc_feed_connection *from);
+void sc_feed_standby_take(struct sc_feed_connection *from, const struct sc_client_message *given);
+void sc_feed_standby_sent(struct sc_feed_connection *from, enum sc_feed_sent what);
+void sc_feed_standby_refused(struct sc_capture *c, const struct sc_err *why);
+void sc_feed_standby_ended(struct sc_capture *c, const struct sc_client_ended *ended);
+/* Whether the active connection should outlast --reconnect-on, because a standby may soon be ready. */
+bool sc_feed_standby_is_awaited(struct sc_capture *c);
+/* Whether the standby's login may be why the active connection has matched a rule for exiting. */
+bool sc_feed_standby_excuses_exit(struct sc_capture *c);
+/* The active connection has ended. If the standby does not take over, call the second. */
+bool sc_feed_standby_take_over(struct sc_capture *c, const struct sc_client_ended *ended);
+void sc_feed_standby_active_failed(struct sc_capture *c);
 
 int sc_feed_source_init(struct sc_feed_connection *c, struct sc_err *err);
 void sc_feed_source_done(struct sc_feed_connection *c); /* kills a running command */
@@ -307,7 +368,9 @@ struct sc_span sc_feed_stream_end_document(struct sc_feed_connection *c);
 int sc_feed_rules_init(struct sc_capture *c, struct sc_err *err);
 void sc_feed_rules_done(struct sc_capture *c);
 /* --sequence runs before the rows of MESSAGE are printed, and the others afterwards. */
-void sc_feed_rules_run(struct sc_feed_connection *from, struct sc_span message, bool sequences);
+void sc_feed_rules_check(struct sc_capture *c, const struct sc_client_message *message);
+void sc_feed_rules_react(struct sc_feed_connection *from, const struct sc_client_message *message,
+			 bool is_row);
 uint64_t sc_feed_rules_unchecked(const struct sc_capture *c);
 /* After the current batch of messages. DETAIL may be empty. */
 void sc_feed_rules_reconnect(struct sc_feed_connection *c, const char *reason, struct sc_span detail);

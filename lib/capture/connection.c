@@ -15,6 +15,12 @@ void sc_feed_connection_drop(struct sc_feed_connection *c, enum sc_outcome least
 	sc_client_abort(c->client, cause);
 }
 
+void sc_feed_connection_obey_rules(struct sc_feed_connection *c)
+{
+	if (c->reconnect.code && !(sc_feed_is_active(c) && sc_feed_standby_is_awaited(c->capture)))
+		sc_feed_connection_drop(c, SC_OUTCOME_FAILED, &c->reconnect);
+}
+
 /* An event stream's retry field, limited by --retry-wait. */
 static int64_t server_wait_ms(const struct sc_feed_connection *c)
 {
@@ -25,16 +31,29 @@ static int64_t server_wait_ms(const struct sc_feed_connection *c)
 	return c->stream.sse.retry_ms < ceiling_ms ? c->stream.sse.retry_ms : ceiling_ms;
 }
 
+static void take_message(struct sc_feed_connection *c, const struct sc_client_message *message)
+{
+	if (c->o->standby)
+		sc_feed_standby_take(c, message);
+	else
+		sc_feed_rows_take(c->capture, message, true);
+}
+
+static void reject(struct sc_feed_connection *c, const struct sc_err *err)
+{
+	if (sc_feed_is_active(c))
+		sc_feed_rows_reject(c->capture, err);
+}
+
 /* RC is the result of reading MESSAGE from an event stream. */
 static void take_event(struct sc_feed_connection *c, int rc, struct sc_span message,
 		       const struct sc_err *err)
 {
 	if (rc > 0) {
-		sc_feed_rows_take(c->capture, &(struct sc_client_message){ message, false,
-									   c->stream.piece_us });
+		take_message(c, &(struct sc_client_message){ message, false, c->stream.piece_us });
 	} else if (rc < 0) {
 		c->stream.bad = true;
-		sc_feed_rows_reject(c->capture, err);
+		reject(c, err);
 		sc_client_abort(c->client, err);
 	}
 }
@@ -59,9 +78,9 @@ static void on_batch(void *arg)
 {
 	struct sc_feed_connection *c = arg;
 
-	sc_feed_rows_flush(c->capture);
-	if (c->reconnect.code) /* only now, so that the rest of the batch is printed */
-		sc_feed_connection_drop(c, SC_OUTCOME_FAILED, &c->reconnect);
+	if (sc_feed_is_active(c))
+		sc_feed_rows_flush(c->capture);
+	sc_feed_connection_obey_rules(c); /* only now, so that the rest of the batch is printed */
 }
 
 /* What was held as a possible document is one message if that has proved true, and otherwise lines. */
@@ -88,7 +107,7 @@ static void on_message(void *arg, const struct sc_client_message *message)
 	struct sc_feed_connection *c = arg;
 
 	if (!sc_capture_is_http(c)) {
-		sc_feed_rows_take(c->capture, message);
+		take_message(c, message);
 		return;
 	}
 	if (c->stream.document.len + message->payload.len > c->o->connection.message_max)
@@ -124,13 +143,18 @@ static void on_opened(void *arg, const struct sc_client_opened *opened)
 {
 	struct sc_feed_connection *c = arg;
 
+	c->opened_us = sc_mono_us();
+	c->needs_fresh_start = c->is_ignored = false;
 	c->handshake_us = (opened->took_ms + 1) * 1000;
 	c->refusal = (struct sc_feed_refusal){ .timer = c->refusal.timer };
 	sc_err_clear(&c->reconnect);
 	sc_feed_negotiate_opened(c, opened->format);
 	sc_feed_stream_opened(c, opened);
 	sc_client_hold_off(c->client, server_wait_ms(c));
-	sc_feed_active_opened(c->capture, opened);
+	if (c->o->standby)
+		sc_feed_standby_opened(c);
+	if (sc_feed_is_active(c))
+		sc_feed_active_opened(c->capture, opened);
 	sc_feed_sender_opened(c);
 }
 
@@ -161,10 +185,14 @@ static enum sc_client_next on_ended(void *arg, const struct sc_client_ended *end
 		report.err = &err;
 	if (sc_capture_is_http(c))
 		report.messages = c->stream.events;
+	if (!sc_feed_is_active(c)) {
+		sc_feed_standby_ended(c->capture, &report);
+		return SC_CLIENT_REST;
+	}
 	if (rc < 0 && report.wait_ms < 0)
 		sc_pipe_give_up(c->pipe, &err);
 	if (was_faulty && !sc_capture_count_reached(c->capture) && !c->stream.bad)
-		sc_feed_rows_reject(c->capture, ended->err);
+		reject(c, ended->err);
 	report.outcome = sc_client_outcome(c->client); /* with that line */
 	return sc_feed_active_ended(c->capture, &report);
 }
@@ -173,7 +201,8 @@ static void on_finished(void *arg, const struct sc_err *err)
 {
 	struct sc_feed_connection *c = arg;
 
-	sc_pipe_finished(c->pipe, err->code && c->command.end.code ? &c->command.end : err);
+	if (sc_feed_is_active(c))
+		sc_pipe_finished(c->pipe, err->code && c->command.end.code ? &c->command.end : err);
 }
 
 static void on_warning(void *arg, const char *text)
@@ -204,7 +233,7 @@ int sc_feed_connection_init(struct sc_feed_connection *c, struct sc_capture *cap
 	c->o = capture->o;
 	c->url = url;
 	client.url = NULL; /* set for each attempt */
-	client.deferred = capture->awaits_log;
+	client.deferred = capture->awaits_log || !sc_feed_is_active(c);
 	client.retry.at_once = true;
 	client.retry.refused_ms = REFUSED_RETRY_MS;
 	sc_feed_stream_init(c);

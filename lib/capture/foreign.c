@@ -51,7 +51,8 @@ static int replay(struct sc_capture *c, struct sc_history *history, struct offse
 	while (rc >= 0 && (rc = sc_history_next(history, 0, &run, err)) > 0)
 		while (run.lines.len)
 			if (sc_line_parse(sc_span_split(&run.lines, '\n'), true, &line))
-				sc_feed_rules_run(c->active, line.msg, true);
+				sc_feed_rules_check(
+					c, &(struct sc_client_message){ .payload = line.msg });
 	return rc;
 }
 

@@ -7,11 +7,12 @@
 
 #include "base/peer.h"
 #include "capture/capture_internal.h"
+#include "capture/kind.h"
 
-#define NO_CLOSE_FRAME 1006
 #define TICK_MS 1000
-#define PAUSE_US 2000000          /* between two ticks, shows that the feed was not being read */
-#define BACKLOG_US 5000000        /* after a pause, in which what is read may date from it */
+#define PAUSE_US 2000000    /* between two ticks, shows that the feed was not being read */
+#define BACKLOG_US 5000000  /* after a pause, in which what is read may date from it */
+#define FAREWELL_US 2000000 /* before the end, in which a row may be the server's last error */
 #define HEARD_INTERVAL_US 1000000 /* by which the outage after a kill may begin too early */
 
 void sc_feed_mark(struct sc_capture *c, int rc)
@@ -53,15 +54,28 @@ static void mark_change(struct sc_capture *c, enum sc_feed_change change)
 	sc_feed_mark(c, sc_mark_connection(&c->marks, change, 0, ""));
 }
 
-/* In hindsight, it ended with the handshake. Before a second capture, the first one was listening. */
+/* The next message may have been under way when one arrived. Earlier times are in the last outage. */
+static int64_t sent_us(const struct sc_capture *c, int64_t arrival_us)
+{
+	return MAX(arrival_us - c->active->handshake_us,
+		   MIN(c->listening.subscribed_us, sc_wall_us()));
+}
+
+/*
+ * A feed starts to deliver some time after it gets the subscription, and a greeting may precede that.
+ * Before a second capture, the first one was listening.
+ */
 static void end_outage(struct sc_capture *c)
 {
 	struct sc_feed_listening *l = &c->listening;
-	const struct sc_outage outage = { .began_us = l->deaf_us, .ended_us = l->opened_us };
+	const struct sc_outage outage = { .began_us = l->deaf_us,
+					  .ended_us = MAX(l->subscribed_us, c->monitor.message_us),
+					  .resumed = l->is_resumed };
 
 	if (l->deaf_us || !c->report.is_second)
 		mark_outage(c, l->deaf_us ? "disconnect" : "start", outage, l->reason);
-	sc_feed_mark(c, sc_mark_heard(&c->marks, l->opened_us));
+	l->subscribed_us = outage.ended_us;
+	sc_feed_mark(c, sc_mark_heard(&c->marks, sent_us(c, l->opened_us)));
 	mark_change(c, SC_FEED_HEARD);
 	l->has_heard = true;
 }
@@ -86,11 +100,17 @@ void sc_feed_listening_reach(struct sc_capture *c, enum sc_outcome outcome)
 void sc_feed_listening_queued(struct sc_capture *c, int64_t arrival_us)
 {
 	struct sc_feed_listening *l = &c->listening;
+	const bool has_digit = sc_kind_has_digit(c->message.payload);
 
+	l->has_digits |= has_digit;
+	if (l->has_digits && !has_digit) /* a pong does not show that data is flowing */
+		return;
+	l->delivered_us[1] = l->delivered_us[0];
+	l->delivered_us[0] = arrival_us;
 	if (llabs(arrival_us - l->marked_us) < HEARD_INTERVAL_US)
 		return;
 	l->marked_us = arrival_us;
-	sc_feed_mark(c, sc_mark_heard(&c->marks, arrival_us));
+	sc_feed_mark(c, sc_mark_heard(&c->marks, sent_us(c, arrival_us)));
 }
 
 /* By the wall clock, which also runs while the machine is suspended. */
@@ -130,6 +150,12 @@ void sc_feed_listening_opened(struct sc_capture *c)
 	struct sc_feed_listening *l = &c->listening;
 
 	l->opened_us = l->reading_us = sc_wall_us();
+	l->subscribed_us = l->opened_us;
+	if (c->active->sender.opening.len)
+		l->subscribed_us += sc_feed_sender_delay_ms(c->active) * 1000 +
+				    c->active->handshake_us;
+	l->is_resumed = c->active->stream.sse.id.len ||
+			(c->resume.moved && sc_feed_source_sends_cursor(c->active));
 	l->resumed_us = 0;
 	if (!l->thrown_out.code)
 		mark_change(c, SC_FEED_OPENED);
@@ -145,18 +171,17 @@ void sc_feed_listening_stop(struct sc_capture *c)
 }
 
 /*
- * A connection that was cut may have been dead since its last message. One whose end is noticed
+ * However a connection ends, it may have been stalled since its last data. One whose end is noticed
  * just after a pause may have ended at any time in it.
  */
-static int64_t last_alive_us(struct sc_capture *c, const struct sc_client_ended *ended)
+static int64_t last_alive_us(struct sc_capture *c)
 {
 	struct sc_feed_listening *l = &c->listening;
-	const bool was_cut = !c->pipe.ending && !ended->complete &&
-			     ended->close_code == NO_CLOSE_FRAME;
-	int64_t alive_us;
+	const bool may_be_farewell = !c->pipe.ending &&
+				     sc_wall_us() - l->delivered_us[0] < FAREWELL_US;
+	const int64_t alive_us = sent_us(c, l->delivered_us[may_be_farewell]);
 
 	note_reading(l);
-	alive_us = was_cut ? MAX(l->opened_us, c->monitor.message_us) : l->reading_us;
 	return alive_us - l->resumed_us < BACKLOG_US ? MIN(alive_us, l->paused_us) : alive_us;
 }
 
@@ -169,7 +194,7 @@ void sc_feed_listening_ended(struct sc_capture *c, const struct sc_client_ended 
 	sc_feed_listening_reach(c, ended->outcome);
 	l->outcome = SC_OUTCOME_FAILED;
 	if (sc_outcome_ends_outage(ended->outcome)) {
-		l->deaf_us = last_alive_us(c, ended);
+		l->deaf_us = last_alive_us(c);
 		sc_feed_mark(c, sc_mark_heard(&c->marks, l->deaf_us));
 	}
 	if (ended->was_open)

@@ -277,3 +277,26 @@ int sc_mapper_lines(struct sc_mapper *m, struct sc_span message, bool binary, in
 		*ret_lines = 1;
 	return rc;
 }
+
+static int note_row(void *arg, struct sc_span result, struct sc_err *err)
+{
+	bool *has_row = arg;
+
+	(void)result;
+	(void)err;
+	*has_row = true;
+	return 0;
+}
+
+bool sc_mapper_gives_row(struct sc_mapper *m, struct sc_span message, bool binary)
+{
+	struct sc_err ignored;
+	bool has_row = false;
+
+	if (binary && m->o.binary == SC_BINARY_DROP)
+		return false;
+	if (!m->program.jq || m->o.raw)
+		return true;
+	return sc_feed_program_run(&m->program, message, note_row, &has_row, &ignored) == 0 &&
+	       has_row;
+}

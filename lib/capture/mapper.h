@@ -44,6 +44,8 @@ void sc_mapper_free(struct sc_mapper *mapper);
  * *ret_lines: how many. */
 int sc_mapper_lines(struct sc_mapper *mapper, struct sc_span message, bool binary, int64_t received_us,
 		    struct sc_bytes *out, uint64_t *ret_lines, struct sc_err *err);
+/* Whether sc_mapper_lines would give a line. Nothing is counted or reported. */
+bool sc_mapper_gives_row(struct sc_mapper *mapper, struct sc_span message, bool binary);
 /* Warns, once, if every result so far looks like a mistake in the program. That happens by itself
  * after the first few results; call it at the end, for a run that had fewer. */
 void sc_mapper_check_results(struct sc_mapper *mapper);

@@ -27,6 +27,12 @@ static void write_file(struct sc_capture *c, bool running, bool failed)
 		       running && sc_client_is_open(c->pipe.client));
 	sc_metrics_put(&m, "standby", "1 while it waits to lead the log's store.",
 		       running && c->awaits_log && c->o->store.store);
+	if (c->o->standby) {
+		sc_metrics_put(&m, "standby_ready", "1 while the standby connection can take over.",
+			       running && c->standby.is_ready);
+		sc_metrics_put(&m, "standby_switches_total", "Switches to the standby connection.",
+			       c->standby.switches);
+	}
 	sc_metrics_put(&m, "output_blocked", "1 while the output buffer is full.",
 		       running && sc_pipe_full(&c->pipe));
 	sc_metrics_put(&m, "connections_total", "Connections opened.", monitor->connections);
@@ -79,10 +85,15 @@ static void update_meter(void *arg)
 	const int64_t now_us = sc_mono_us();
 	const double per_s = (double)(rows - monitor->metered_rows) * 1e6 /
 			     (double)(now_us - monitor->metered_us);
-	char text[100];
+	const uint64_t switches = c->standby.switches;
+	char text[160], standby[64] = "";
 
-	snprintf(text, sizeof(text), "%s: %llu row%s, %.0f/s", state_name(c),
-		 (unsigned long long)rows, rows == 1 ? "" : "s", per_s);
+	if (c->o->standby)
+		snprintf(standby, sizeof(standby), ", %s, %llu switch%s",
+			 c->standby.is_ready ? "standby ready" : "no standby",
+			 (unsigned long long)switches, switches == 1 ? "" : "es");
+	snprintf(text, sizeof(text), "%s: %llu row%s, %.0f/s%s", state_name(c),
+		 (unsigned long long)rows, rows == 1 ? "" : "s", per_s, standby);
 	sc_meter_describe(text);
 	monitor->metered_rows = rows;
 	monitor->metered_us = now_us;

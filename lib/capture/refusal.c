@@ -46,7 +46,8 @@ bool sc_feed_refusal_take(struct sc_feed_connection *c, const char *rule, struct
 	if (!has_only(result, "sc_refused", &member))
 		return false;
 	reason = member.kind == SC_JSON_STRING ? member.text : SC_SPAN("");
-	report(c->capture, reason);
+	if (sc_feed_is_active(c))
+		report(c->capture, reason);
 	r->count++;
 	r->rule = rule;
 	sc_feed_rules_describe_exit(reason, &r->why);

@@ -30,6 +30,7 @@ struct sc_resume_point {
 struct sc_resume {
 	struct sc_bytes cursor; /* JSON; empty before there is a value */
 	uint64_t rows;          /* kept, with a cursor */
+	bool moved;             /* the cursor comes from a row */
 	uint64_t dropped, rewinds, resets;
 	struct sc_feed_program program;
 	/* Private. */
@@ -45,7 +46,6 @@ struct sc_resume {
 	struct sc_bytes
 		before; /* [CURSOR], or [], before the current message if that has several rows */
 	char note_name[24], partial_name[24];
-	bool moved;       /* the cursor comes from a row */
 	int64_t attempts; /* since the last one that confirmed the cursor */
 	bool shares_log;  /* with the capture of another feed */
 	uint64_t note_seed;

@@ -38,6 +38,8 @@ static void on_no_rows(void *arg)
 		return;
 	sc_err_set(&cause, SC_E_UNAVAILABLE, SC_CAPTURE_DROPPED,
 		   "no row was printed within --idle");
+	c->active->needs_fresh_start = c->o->standby &&
+				       !sc_pairing_has_surplus(c->standby.pairing, 0);
 	sc_feed_connection_drop(c->active, SC_OUTCOME_BRIEF, &cause);
 }
 
@@ -118,7 +120,7 @@ static void on_skipped(void *arg, struct sc_span shown, const struct sc_err *err
 
 /* The marks of a message come before its rows, so that no commit has the rows without them. */
 static int queue_lines(struct sc_capture *c, const struct sc_client_message *message,
-		       bool has_rules, struct sc_err *err)
+		       struct sc_err *err)
 {
 	uint64_t mapped, tracked = c->resume.rows;
 	int rc = sc_mapper_lines(c->mapper, message->payload, message->binary, message->received_us,
@@ -133,12 +135,11 @@ static int queue_lines(struct sc_capture *c, const struct sc_client_message *mes
 	if (mapped)
 		sc_feed_listening_reach(c, c->resume.rows > tracked ? SC_OUTCOME_PROGRESSED
 								    : SC_OUTCOME_DELIVERED);
-	if (has_rules)
-		sc_feed_rules_run(c->active, message->payload, true);
+	sc_feed_rules_check(c, message);
 	sc_feed_sequence_cover(c);
 	if (c->writer && c->line_count)
 		sc_feed_mark(c, sc_resume_mark(&c->resume, c->line_count, &c->marks));
-	if (sc_capture_interval_ms(c) && c->line_count)
+	if (sc_capture_dates_rows(c) && c->line_count)
 		sc_feed_mark(c, sc_mark_arrival(&c->marks, arrival_us(c)));
 	rc = sc_sink_put(c->pipe.sink, sc_span(c->lines.data, c->lines.len), 0, err);
 	if (rc < 0)
@@ -153,11 +154,9 @@ static int queue_lines(struct sc_capture *c, const struct sc_client_message *mes
 	return 0;
 }
 
-static int process(struct sc_capture *c, struct sc_client_message *message, struct sc_err *err)
+static int process(struct sc_capture *c, struct sc_client_message *message, bool is_new,
+		   struct sc_err *err)
 {
-	struct sc_feed_refusal *refusal = &c->active->refusal;
-	const uint64_t refusals = refusal->count;
-	bool has_rules;
 	int rc;
 
 	sc_bytes_clear(&c->lines);
@@ -173,13 +172,11 @@ static int process(struct sc_capture *c, struct sc_client_message *message, stru
 			return rc;
 		message->binary = rc < 0;
 	}
-	has_rules = c->rules.count && (!message->binary || c->o->rows.binary == SC_BINARY_TEXT);
-	rc = queue_lines(c, message, has_rules, err);
+	rc = queue_lines(c, message, err);
 	if (c->sequence.stop.code && !c->pipe.ending)
 		sc_pipe_give_up(&c->pipe, &c->sequence.stop);
-	if (rc == 0 && has_rules)
-		sc_feed_rules_run(c->active, message->payload, false);
-	refusal->has_acceptance |= c->line_count && refusal->count == refusals;
+	if (rc == 0 && is_new)
+		sc_feed_rules_react(c->active, message, c->line_count > 0);
 	return rc;
 }
 
@@ -201,16 +198,17 @@ static void apply_backpressure(struct sc_capture *c)
 	}
 }
 
-void sc_feed_rows_take(struct sc_capture *c, const struct sc_client_message *message)
+void sc_feed_rows_take(struct sc_capture *c, const struct sc_client_message *message, bool is_new)
 {
 	struct sc_err err;
 
+	c->line_count = 0;
 	if (sc_capture_count_reached(c))
 		return;
 	c->message = *message;
 	c->monitor.message_us = message->received_us;
 	c->had_activity |= !c->o->idle_rows;
-	if (!c->broken && process(c, &c->message, &err) < 0) {
+	if (!c->broken && process(c, &c->message, is_new, &err) < 0) {
 		c->broken = true;
 		sc_pipe_give_up(&c->pipe, &err);
 	}

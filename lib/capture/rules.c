@@ -44,9 +44,11 @@ static int reply(void *arg, struct sc_span result, struct sc_err *err)
 	struct sc_capture *c = arg;
 	int rc = make_reply(c, result, err);
 
-	if (rc == 1)
-		sc_feed_sender_send(c->rules.connection, sc_bytes_span(&c->rules.scratch), false);
-	return rc < 0 ? rc : 0;
+	if (rc <= 0)
+		return rc;
+	sc_feed_sender_send(c->rules.connection, sc_bytes_span(&c->rules.scratch), false);
+	sc_feed_standby_sent(c->rules.connection, SC_SENT_REPLY);
+	return 0;
 }
 
 static int reply_stored(void *arg, struct sc_span result, struct sc_err *err)
@@ -85,11 +87,17 @@ void sc_feed_rules_exit(struct sc_feed_connection *from, const char *rule, const
 {
 	struct sc_capture *c = from->capture;
 
-	if (c->pipe.err.code)
-		return;
-	c->result.exit_matched = true;
-	c->result.exit_rule = rule;
-	sc_pipe_give_up(&c->pipe, why);
+	if (!sc_feed_is_active(from)) {
+		sc_feed_standby_refused(c, why);
+	} else if (sc_feed_standby_excuses_exit(c)) {
+		sc_feed_rules_reconnect(
+			from, "a message matched --exit-on as the standby logged in", SC_SPAN(""));
+		from->needs_fresh_start = true;
+	} else if (!c->pipe.err.code) {
+		c->result.exit_matched = true;
+		c->result.exit_rule = rule;
+		sc_pipe_give_up(&c->pipe, why);
+	}
 }
 
 static int stop(void *arg, struct sc_span result, struct sc_err *err)
@@ -182,10 +190,14 @@ uint64_t sc_feed_rules_unchecked(const struct sc_capture *c)
 	return failures;
 }
 
-void sc_feed_rules_run(struct sc_feed_connection *from, struct sc_span message, bool sequences)
+static void run(struct sc_feed_connection *from, const struct sc_client_message *given,
+		bool sequences)
 {
 	struct sc_capture *c = from->capture;
+	const struct sc_span message = given->payload;
 
+	if (given->binary && c->o->rows.binary != SC_BINARY_TEXT)
+		return;
 	c->rules.connection = from;
 	for (size_t i = 0; i < c->rules.count; i++) {
 		struct sc_feed_rule *rule = &c->rules.items[i];
@@ -204,6 +216,21 @@ void sc_feed_rules_run(struct sc_feed_connection *from, struct sc_span message, 
 		else if (rc < 0)
 			sc_pipe_give_up(&c->pipe, &err);
 	}
+}
+
+void sc_feed_rules_check(struct sc_capture *c, const struct sc_client_message *message)
+{
+	run(c->active, message, true);
+}
+
+void sc_feed_rules_react(struct sc_feed_connection *from, const struct sc_client_message *message,
+			 bool is_row)
+{
+	struct sc_feed_refusal *refusal = &from->refusal;
+	const uint64_t refusals = refusal->count;
+
+	run(from, message, false);
+	refusal->has_acceptance |= is_row && refusal->count == refusals;
 }
 
 bool sc_feed_rules_send_cursor(const struct sc_capture *c)

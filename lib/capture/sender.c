@@ -306,6 +306,7 @@ static void send_opening(void *arg)
 		s->sent += message.len + 1;
 		s->subscribed_us = sc_mono_us();
 		send_template(c, message);
+		sc_feed_standby_sent(c, SC_SENT_OPENING);
 		if (c->o->send_delay_ms > 0) {
 			sc_timer_start(s->pace, c->o->send_delay_ms);
 			return;
@@ -346,6 +347,7 @@ static void send_heartbeat(void *arg)
 		return;
 	sc_timer_start(c->sender.heartbeat, c->sender.heartbeat_ms);
 	send_template(c, sc_span_str(c->o->heartbeat));
+	sc_feed_standby_sent(c, SC_SENT_HEARTBEAT);
 }
 
 void sc_feed_sender_set_interval(struct sc_feed_connection *c, int64_t heartbeat_ms)
@@ -365,6 +367,16 @@ void sc_feed_sender_opened(struct sc_feed_connection *c)
 	send_opening(c);
 }
 
+/* For the standby, because a pipe can be read only once. */
+static int copy_file(struct sc_feed_connection *c, size_t index, struct sc_err *err)
+{
+	const struct sc_bytes *original = &c->capture->active->sender.files[index].messages;
+	struct sc_bytes *copy = &c->sender.files[index].messages;
+
+	sc_bytes_init(copy, original->max);
+	return SC_BYTES_JOIN(copy, sc_bytes_span(original)) < 0 ? sc_err_nomem(err, TRIED) : 0;
+}
+
 int sc_feed_sender_init(struct sc_feed_connection *c, struct sc_err *err)
 {
 	struct sc_feed_sender *s = &c->sender;
@@ -382,7 +394,7 @@ int sc_feed_sender_init(struct sc_feed_connection *c, struct sc_err *err)
 	for (size_t i = 0; rc == 0 && i < c->o->send_files.count; i++) {
 		s->files[i].path = c->o->send_files.items[i];
 		sc_bytes_init(&s->files[i].sent, SIZE_MAX / 4);
-		rc = read_file(c, &s->files[i], err);
+		rc = sc_feed_is_active(c) ? read_file(c, &s->files[i], err) : copy_file(c, i, err);
 	}
 	if (rc == 0 && c->o->heartbeat) /* now, not one interval into the capture */
 		rc = decode(c, &(struct sc_span){ c->o->heartbeat, strlen(c->o->heartbeat) }, err);

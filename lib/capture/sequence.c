@@ -115,6 +115,7 @@ static void report_gap(struct sc_capture *c, const struct baseline *old, number 
 		return;
 	if (c->o->on_gap == SC_ON_GAP_RECONNECT) {
 		sc_feed_rules_reconnect(c->active, "its sequence has a gap", SC_SPAN(""));
+		c->active->needs_fresh_start = true; /* for its snapshot */
 		sc_resume_return(&c->resume, &old->point);
 	}
 	if (c->o->on_gap == SC_ON_GAP_EXIT && !c->pipe.ending && !s->stop.code)

@@ -1,5 +1,6 @@
 /* capture/source.c: prepares each connection: runs the commands, builds the URL, follows redirects. */
 #include <signal.h>
+#include <sys/wait.h>
 
 #include "capture/body.h"
 #include "capture/capture_internal.h"
@@ -278,6 +279,12 @@ int sc_feed_source_ended(struct sc_feed_connection *c, struct sc_client_ended *e
 	struct sc_span value;
 	int status = ended->status, rc;
 
+	if (s->child) { /* a standby was closed while its command ran */
+		kill_command(s);
+		(void)waitpid(sc_child_pid(s->child), NULL, 0);
+		sc_child_free(s->child);
+		s->child = NULL;
+	}
 	if (((status >= 301 && status <= 303) || status == 307 || status == 308) &&
 	    sc_httphead_find(&head, "Location", 0, &value)) {
 		if (status == 303) /* RFC 9110, 15.4.4 */
