@@ -214,14 +214,14 @@ long_log() {
 	wait_for grep -q '^request CONNECT 127.0.0.1:' feed.out
 }
 
-@test "heartbeats keep the connection of a quiet book, and are not stored" {
+@test "heartbeats keep the connection of a quiet book with --no-idle-rows, and are not stored" {
 	for venue in kraken:channel coinbase:type; do
 		heartbeats=()
 		for _ in {1..20}; do heartbeats+=(text "{\"${venue#*:}\":\"heartbeat\"}" run 'sleep 0.2'); done
 		venue=${venue%:*}
 		generate "$venue" 1 >messages
 		feed want 1 file messages "${heartbeats[@]}" close 1000 ''
-		sc-capture --options-file "$books/$venue.options" "$url" --idle 3s --exit-on-close 1000 --retry 0 >rows
+		sc-capture --options-file "$books/$venue.options" "$url" --idle 3s --no-idle-rows --exit-on-close 1000 --retry 0 >rows
 		same messages rows
 	done
 	grep '^got .*"channels":.*"heartbeat"' feed.out

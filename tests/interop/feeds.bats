@@ -1,14 +1,17 @@
-# The option files of examples/feeds against strict mocks (feeds/), with only the address and the timers overridden.
+# The option files of examples/feeds and examples/books against strict mocks (feeds/), with only the address and the timers overridden.
 
 load ../lib/common
 
 setup() {
 	sc_setup
+	PATH=$PATH:$SC_ROOT/examples/books
 }
 
 teardown() { sc_teardown; }
 
-scenario() { PYTHONPATH=$SC_INTEROP/socketio "${python_new[@]}" -B "$SC_TESTS/interop/feeds/scenarios.py" "$@" 3>&-; }
+play() { PYTHONPATH=$SC_INTEROP/socketio "${python_new[@]}" -B "$SC_TESTS/interop/feeds/$1.py" "${@:2}" 3>&-; }
+
+scenario() { play scenarios "$@"; }
 
 @test "every feed is captured byte for byte through three forced disconnects" {
 	scenario disconnects
@@ -48,4 +51,16 @@ scenario() { PYTHONPATH=$SC_INTEROP/socketio "${python_new[@]}" -B "$SC_TESTS/in
 
 @test "Discord: a session survives SIGTERM; an invalid one is replaced; a heartbeat is sent on request" {
 	scenario sessions
+}
+
+@test "week: data that stops while heartbeats continue causes a reconnect and an outage" {
+	play week stall
+}
+
+@test "week: a refused symbol is reported, and the recording continues through a restart of the server" {
+	play week restart
+}
+
+@test "week: a service stays down if every symbol is refused, but not if a quiet one is accepted" {
+	play week refusal
 }

@@ -61,6 +61,8 @@ class Mock:
     farewell = None  # after this message the connection is open but useless
     lasting = {}  # cause: a message after which no retry can succeed
     temporary = {}  # cause: a message after which a new connection works
+    refusals = {}  # cause: a message that refuses one subscription
+    quiet = False  # a long time without rows is normal
     sequenced = False  # a missing row can be detected
     address = None  # the vendor's scheme, host and port, where a wrong one is in circulation
     resumable = False
@@ -72,6 +74,7 @@ class Mock:
         self.sent = 0  # how many of them the client has been sent
         self.omitted = 0  # rows that the feed has lost
         self.doomed_step = None
+        self.refuses_some = self.refuses_all = False
 
     async def wait(self, step, awaitable):
         """Only a step that is expected to fail has a short timeout, so a slow machine fails no test."""
@@ -132,6 +135,16 @@ class Mock:
 
     async def handshake(self):
         """Greet the client and check its login and subscription."""
+
+    def forget_session(self):
+        """Expect the next connection to begin a new one."""
+
+    async def acknowledge(self, message):
+        if self.refuses_some or self.refuses_all:
+            for refusal in self.refusals.values():
+                await self.send(refusal)
+        if not self.refuses_all:
+            await self.send(message)
 
     async def heartbeat(self):
         if self.ping:

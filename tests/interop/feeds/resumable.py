@@ -9,6 +9,7 @@ from mock import REASON, Mock, require, serve_http, text
 
 class Discord(Mock):
     secrets = ("DISCORD_TOKEN",)
+    quiet = True
     needs = {"--reply": "login", "--heartbeat": "heartbeat", "--heartbeat-from": "heartbeat", "--reconnect-on": "reconnect"}
     pong = {"op": 11}
     farewell = {"op": 7, "d": None}
@@ -30,6 +31,9 @@ class Discord(Mock):
 
     def is_heartbeat(self, value):
         return value["op"] == 1
+
+    def forget_session(self):
+        self.session = None
 
     def dispatch(self, kind, data):
         seq = len(self.rows) + self.omitted - self.first + 1

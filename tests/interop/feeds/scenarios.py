@@ -17,18 +17,20 @@ import tempfile
 from asyncio.subprocess import DEVNULL, PIPE
 from pathlib import Path
 
+import books
 import resumable
 import vendors
 from mock import SECRET, Violation, require, serve_http, text
 from websockets.exceptions import ConnectionClosed
 
 FEEDS = Path(__file__).resolve().parents[3] / "examples/feeds"
+RECIPES = sorted(path.stem for path in FEEDS.glob("*.options") if path.stem != "mock")  # see tests/package
 TIMERS = {"--heartbeat-every": "50ms", "--ping": "50ms", "--idle": "1h"}
 ORIGIN = re.compile(r"\w+://[\w.:-]+")
 
 
 def mock_class(name):
-    return (vars(vendors) | vars(resumable))[name.title().replace("-", "")]
+    return (vars(vendors) | vars(resumable) | vars(books))[name.title().replace("-", "")]
 
 
 def read_options(path):
@@ -311,8 +313,7 @@ async def dead_sessions(name):
 
 
 async def main(scenario, *names):
-    every = sorted(path.stem for path in FEEDS.glob("*.options") if path.stem != "mock")  # see tests/package
-    every.append("jetstream-legacy")
+    every = [*RECIPES, "jetstream-legacy"]
     run, default = {
         "disconnects": (disconnects, every),
         "kills": (kills, [name for name in every if mock_class(name).resumable]),
@@ -325,7 +326,11 @@ async def main(scenario, *names):
         "silence": (silence, ["aisstream", "certstream", "kraken"]),
         "sessions": (sessions, ["discord"]),
     }[scenario]
-    assert default
+    await run_each(scenario, run, names or default)
+
+
+async def run_each(scenario, run, names):
+    assert names
     strays = []
     slots = asyncio.Semaphore(4)
 
@@ -343,7 +348,7 @@ async def main(scenario, *names):
         for variable in [variable for variable in os.environ if variable.lower().endswith("_proxy")]:
             del os.environ[variable]
         os.environ.update(http_proxy=proxy, https_proxy=proxy, all_proxy=proxy, no_proxy="127.0.0.1")
-        results = await asyncio.gather(*map(limited, names or default), return_exceptions=True)
+        results = await asyncio.gather(*map(limited, names), return_exceptions=True)
     assert not strays, strays
     if failures := [result for result in results if result]:
         raise ExceptionGroup(scenario, failures)

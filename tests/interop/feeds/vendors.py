@@ -38,6 +38,7 @@ class Binance(Mock):
 
 class BinanceUser(Mock):
     secrets = ("BINANCE_API_KEY",)
+    quiet = True
     needs = {"--url-cmd": "request", "--reconnect-on": "reconnect"}
     key = f"{SECRET}-listen-key"
     temporary = {"listen key expired": {"e": "listenKeyExpired", "listenKey": key}}
@@ -55,7 +56,11 @@ class BinanceUser(Mock):
 
     @property
     def path(self):
-        return f"/private/ws/{self.key}"
+        return f"/private/ws?listenKey={self.key}"
+
+    def check_request(self, request):
+        path, _, events = request.path.partition("&events=")
+        require(path == self.path and {"ORDER_TRADE_UPDATE", "listenKeyExpired"} <= set(events.split("/")), "request", request.path)
 
     async def dismiss(self):
         self.farewell = {"e": "listenKeyExpired", "listenKey": self.key}
@@ -70,15 +75,17 @@ class Kraken(Mock):
     path = "/v2"
     needs = {"--send": "subscribe"}
     noise = {"channel": "heartbeat"}
-    lasting = each(lambda cause: {"method": "subscribe", "success": False, "error": cause}, "Currency pair not supported")
+    lasting = each(lambda cause: {"method": "subscribe", "success": False, "error": cause}, "Subscription depth not supported")
+    refusals = each(lambda cause: {"method": "subscribe", "success": False, "error": cause}, "Currency pair not supported")
     temporary = each(
         lambda cause: {"method": "subscribe", "success": False, "error": cause}, "Exceeded msg rate", "EService:Unavailable"
     ) | {"maintenance": {"channel": "status", "type": "update", "data": [{"system": "maintenance"}]}}
+    farewell = temporary["maintenance"]
 
     async def handshake(self):
         await self.send({"channel": "status", "data": [{"system": "online"}]})
         await self.expect("subscribe", {"method": "subscribe", "params": {"channel": "book", "symbol": ["BTC/USD"]}})
-        await self.send({"method": "subscribe", "success": True})
+        await self.acknowledge({"method": "subscribe", "success": True})
 
     def row(self, n):
         return '{"channel":"book","type":"update","data":[{"bids":[{"price":45283.50,"qty":0.00001000}],"checksum":%d}]}' % n
@@ -91,19 +98,21 @@ def rpc_error(code, cause):
 class Deribit(Mock):
     path = "/ws/api/v2"
     needs = {"--send": "subscribe", "--reply": "heartbeat"}
-    lasting = {REASON: rpc_error(-32602, REASON), "no channel": {"jsonrpc": "2.0", "id": 2, "result": []}}
+    channels = ["trades.BTC-PERPETUAL.100ms"]
+    lasting = {REASON: rpc_error(-32601, REASON)}
+    refusals = {REASON: rpc_error(-32602, REASON), "BTC-1JAN24": {"jsonrpc": "2.0", "id": "BTC-1JAN24", "result": []}}
     temporary = coded(rpc_error, {10028: "too_many_requests", 11051: "system_maintenance", 13028: "temporarily_unavailable"})
     sequenced = True
 
     async def call(self, step, method, params, result):
         request = await self.receive(step)
         require(request == {"jsonrpc": "2.0", "id": request.get("id"), "method": method, "params": params}, step, request)
-        await self.send({"jsonrpc": "2.0", "id": request["id"], "result": result})
+        respond = self.acknowledge if method == "public/subscribe" else self.send
+        await respond({"jsonrpc": "2.0", "id": request["id"], "result": result})
 
     async def handshake(self):
-        channels = ["trades.BTC-PERPETUAL.100ms"]
         await self.call("subscribe", "public/set_heartbeat", {"interval": 30}, "ok")
-        await self.call("subscribe", "public/subscribe", {"channels": channels}, channels)
+        await self.call("subscribe", "public/subscribe", {"channels": self.channels}, self.channels)
 
     async def heartbeat(self):
         for kind in "heartbeat", "test_request":
@@ -122,9 +131,11 @@ class Deribit(Mock):
 class Alpaca(Mock):
     path = "/v2/iex"
     secrets = ("APCA_API_KEY_ID", "APCA_API_SECRET_KEY")
+    quiet = True
     needs = {"--reply": "login", "--map": "rows", "--reconnect-on": "reconnect"}
     farewell = [{"T": "error", "code": 407, "msg": "slow client"}]
     lasting = {REASON: [{"T": "error", "code": 402, "msg": REASON}]}
+    refusals = coded(lambda code, cause: [{"T": "error", "code": code, "msg": cause}], {400: "invalid syntax", 405: "symbol limit"})
     temporary = coded(
         lambda code, cause: [{"T": "error", "code": code, "msg": cause}],
         {404: "auth timeout", 406: "connection limit exceeded", 407: "slow client", 500: "internal error"},
@@ -138,7 +149,7 @@ class Alpaca(Mock):
         await self.expect_nothing()
         await self.send([{"T": "success", "msg": "authenticated"}])
         await self.expect("subscribe", {"action": "subscribe", "trades": ["AAPL"]})
-        await self.send([{"T": "subscription", "trades": ["AAPL"]}])
+        await self.acknowledge([{"T": "subscription", "trades": ["AAPL"]}])
 
     def row(self, n):
         return {"T": "t", "S": "AAPL", "i": n}
@@ -150,8 +161,10 @@ class Alpaca(Mock):
 class Polygon(Mock):
     path = "/stocks"
     secrets = ("POLYGON_API_KEY",)
+    quiet = True
     needs = {"--reply": "login", "--map": "rows"}
     lasting = {REASON: [{"ev": "status", "status": "auth_failed", "message": REASON}]}
+    refusals = {REASON: [{"ev": "status", "status": "error", "message": REASON}]}
     temporary = coded(
         lambda code, cause: [{"ev": "status", "status": code, "message": cause}],
         {"max_connections": "Maximum number of connections exceeded", "auth_timeout": "No authentication request received"},
@@ -166,7 +179,7 @@ class Polygon(Mock):
         await self.expect("login", {"action": "auth", "params": self.env["POLYGON_API_KEY"]})
         await self.status("auth_success")
         await self.expect("subscribe", {"action": "subscribe", "params": "T.AAPL"})
-        await self.status("success")
+        await self.acknowledge([{"ev": "status", "status": "success", "message": "subscribed to: T.AAPL"}])
 
     def row(self, n):
         return {"ev": "T", "sym": "AAPL", "q": n}
@@ -208,12 +221,13 @@ class Certstream(Mock):
 
 class Coinbase(Mock):
     needs = {"--send": "subscribe"}
-    lasting = {REASON: {"type": "error", "message": "Failed to subscribe", "reason": REASON}}
+    lasting = each(lambda cause: {"type": "error", "message": cause}, "Malformed JSON")
+    refusals = {REASON: {"type": "error", "message": "Failed to subscribe", "reason": REASON}}
     temporary = each(lambda cause: {"type": "error", "message": cause}, "ErrSlowConsume", "ErrSlowRead")
 
     async def handshake(self):
         await self.expect("subscribe", {"type": "subscribe", "product_ids": ["BTC-USD"], "channels": ["level2_batch"]})
-        await self.send({"type": "subscriptions", "channels": [{"name": "level2_50"}]})
+        await self.acknowledge({"type": "subscriptions", "channels": [{"name": "level2_50"}]})
 
     def row(self, n):
         if n == 0:
@@ -229,6 +243,7 @@ class Okx(Mock):
     farewell = {"event": "notice", "code": "64008", "msg": "upgrade"}
     noise = {"event": "notice", "code": "64010", "msg": "a notice that a new connection would get too"}
     lasting = {REASON: {"event": "error", "code": "60012", "msg": REASON}}
+    refusals = {"OLD-USDT": {"event": "error", "code": "60018", "msg": "channel:trades,instId:OLD-USDT doesn't exist."}}
     temporary = {"upgrade": farewell} | coded(
         lambda code, cause: {"event": "error", "code": code, "msg": cause},
         {"60014": "Requests too frequent", "63999": "internal error"},
@@ -239,7 +254,7 @@ class Okx(Mock):
 
     async def handshake(self):
         await self.expect("subscribe", {"op": "subscribe", "args": [self.channel]})
-        await self.send({"event": "subscribe", "arg": self.channel})
+        await self.acknowledge({"event": "subscribe", "arg": self.channel})
 
     def row(self, n):
         return {"arg": self.channel, "data": [{"instId": "BTC-USDT", "tradeId": str(3 * n + 3), "count": "3"}]}
@@ -248,6 +263,7 @@ class Okx(Mock):
 class OkxPrivate(Okx):
     path = "/ws/v5/private"
     secrets = ("OKX_API_KEY", "OKX_API_SECRET", "OKX_PASSPHRASE")
+    quiet = True
     needs = {"--send-cmd": "login", "--reply": "subscribe", "--heartbeat": "heartbeat"}
     channel = {"channel": "orders", "instType": "ANY"}
     noise = {"event": "channel-conn-count", "channel": "orders", "connCount": "2"}
@@ -282,13 +298,14 @@ class Bybit(Mock):
     needs = {"--heartbeat": "heartbeat"}
     limits_s = {"--heartbeat-every": 20}
     ping, pong = {"op": "ping"}, {"success": True, "ret_msg": "pong", "op": "ping"}
-    lasting = each(lambda cause: {"success": False, "ret_msg": cause, "op": "subscribe"}, "error:handler not found")
+    lasting = each(lambda cause: {"success": False, "ret_msg": cause, "op": "subscribe"}, "error:invalid op")
+    refusals = each(lambda cause: {"success": False, "ret_msg": cause, "op": "subscribe"}, "error:handler not found", "Invalid")
     temporary = each(lambda cause: {"success": False, "ret_msg": cause, "op": "subscribe"}, "Internal error")
     topic = "publicTrade.BTCUSDT"
 
     async def handshake(self):
         await self.expect("subscribe", {"op": "subscribe", "args": [self.topic]})
-        await self.send({"success": True, "op": "subscribe"})
+        await self.acknowledge({"success": True, "op": "subscribe"})
 
     def row(self, n):
         return {"topic": self.topic, "data": [{"i": str(n)}]}
@@ -297,9 +314,10 @@ class Bybit(Mock):
 class BybitPrivate(Bybit):
     path = "/v5/private"
     secrets = ("BYBIT_API_KEY", "BYBIT_API_SECRET")
+    quiet = True
     needs = {"--send-cmd": "login", "--reply": "subscribe", "--heartbeat": "heartbeat"}
     pong = {"op": "pong"}
-    lasting = Bybit.lasting | {REASON: {"success": False, "ret_msg": REASON, "op": "auth"}}
+    lasting = {REASON: {"success": False, "ret_msg": REASON, "op": "auth"}}
     temporary = Bybit.temporary | {"expired": {"success": False, "ret_msg": "Request expired", "op": "auth"}}
     topic = "order"
     expired_ms = time.time() * 1000
@@ -318,12 +336,13 @@ class BybitPrivate(Bybit):
 
 class Phoenix(Mock):
     path = "/socket/websocket?vsn=2.0.0"
+    quiet = True
     needs = {"--heartbeat": "heartbeat", "--reconnect-on": "reconnect"}
     limits_s = {"--heartbeat-every": 59}
     ping = [None, "2", "phoenix", "heartbeat", {}]
     pong = [None, "2", "phoenix", "phx_reply", {"status": "ok", "response": {}}]
     farewell = ["1", "1", "room:lobby", "phx_error", {}]
-    lasting = {REASON: ["1", "1", "room:lobby", "phx_reply", {"status": "error", "response": {"reason": REASON}}]}
+    refusals = {REASON: ["1", "1", "room:lobby", "phx_reply", {"status": "error", "response": {"reason": REASON}}]}
     temporary = {
         "join crashed": ["1", "1", "room:lobby", "phx_reply", {"status": "error", "response": {"reason": "join crashed"}}],
         "phx_error": farewell,
@@ -331,7 +350,7 @@ class Phoenix(Mock):
 
     async def handshake(self):
         await self.expect("subscribe", ["1", "1", "room:lobby", "phx_join", {}])
-        await self.send(["1", "1", "room:lobby", "phx_reply", {"status": "ok", "response": {}}])
+        await self.acknowledge(["1", "1", "room:lobby", "phx_reply", {"status": "ok", "response": {}}])
 
     def row(self, n):
         return {"topic": "room:lobby", "event": "new_msg", "payload": {"n": n}}
@@ -355,11 +374,13 @@ def system_error(cause):
 class Supabase(Mock):
     path = f"/realtime/v1/websocket?vsn=1.0.0&apikey={SECRET}-SUPABASE_KEY"
     secrets = ("SUPABASE_KEY",)
+    quiet = True
     needs = {"--url-cmd": "request", "--heartbeat": "heartbeat"}
     limits_s = {"--heartbeat-every": 25}
     ping, pong = realtime("heartbeat", {}, "2", "phoenix"), realtime("phx_reply", {"status": "ok"}, "2", "phoenix")
     farewell = realtime("phx_close", {})
-    lasting = each(refused_join, "InvalidJWTToken", "TenantNotFound") | each(system_error, "Please check Realtime is enabled")
+    lasting = each(refused_join, "InvalidJWTToken", "TenantNotFound")
+    refusals = each(system_error, "Please check Realtime is enabled")
     temporary = (
         each(refused_join, "RealtimeRestarting", "UnableToConnectToProject", "ConnectionRateLimitReached")
         | each(system_error, "Too many messages per second")
@@ -370,6 +391,7 @@ class Supabase(Mock):
         config = {"postgres_changes": [{"event": "*", "schema": "public"}]}
         await self.expect("subscribe", realtime("phx_join", {"config": config}) | {"join_ref": "1"})
         await self.send(realtime("phx_reply", {"status": "ok", "response": config}))
+        await self.acknowledge(realtime("system", {"status": "ok", "extension": "postgres_changes"}, None))
 
     def row(self, n):
         return {"table": "orders", "type": "INSERT", "record": {"id": n}}
@@ -381,7 +403,8 @@ class Supabase(Mock):
 class Htx(Mock):
     path = "/ws"
     needs = {"--decode": "heartbeat", "--reply": "heartbeat"}
-    lasting = each(lambda cause: {"status": "error", "err-code": "bad-request", "err-msg": cause}, "invalid symbol")
+    lasting = each(lambda cause: {"status": "error", "err-code": "bad-request", "err-msg": cause}, "not json string")
+    refusals = each(lambda cause: {"status": "error", "err-code": "bad-request", "err-msg": cause}, "invalid symbol")
     temporary = each(
         lambda cause: {"status": "error", "err-code": "bad-request", "err-msg": cause}, "429 too many request", "request timeout"
     )
@@ -391,7 +414,7 @@ class Htx(Mock):
 
     async def handshake(self):
         await self.expect("subscribe", {"sub": "market.btcusdt.trade.detail", "id": "1"})
-        await self.send({"id": "1", "status": "ok", "subbed": "market.btcusdt.trade.detail"})
+        await self.acknowledge({"id": "1", "status": "ok", "subbed": "market.btcusdt.trade.detail"})
 
     async def heartbeat(self):
         stamp = 1793525400000 + len(self.rows)
@@ -405,6 +428,7 @@ class Htx(Mock):
 class Socketio(Mock):
     """The real server, observed at its ASGI interface."""
 
+    quiet = True
     needs = {"--text": "connect", "--reply": "connect", "--reconnect-on": "reconnect"}
     lasting = {REASON: REASON}
     temporary = {"disconnected by the server": None}
@@ -482,6 +506,7 @@ class Stomp(Mock):
     path = "/ws"
     subprotocols = ["v12.stomp"]
     secrets = ("STOMP_LOGIN", "STOMP_PASSCODE")
+    quiet = True
     needs = {"--send-encoding": "login", "--heartbeat": "heartbeat"}
     limits_s = {"--heartbeat-every": 20}
     ping = pong = "\n"
