@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# What sc-cookbook(7) and sc-s3(7) say about protobuf and rclone, with the real programs.
+# What sc-cookbook(7) and sc-s3(7) say about curl, mosquitto, cryptofeed's files, protobuf and rclone, with the real programs.
 
 load ../lib/common
 load ../lib/guide
@@ -10,6 +10,63 @@ setup() {
 }
 
 teardown() { sc_teardown; }
+
+use_mosquitto() {
+	PATH=$SC_INTEROP/mosquitto/usr/sbin:$SC_INTEROP/mosquitto/usr/bin:$PATH
+	LD_LIBRARY_PATH=$SC_INTEROP/mosquitto/usr/lib/$(uname -m)-linux-gnu${LD_LIBRARY_PATH:+:$LD_LIBRARY_PATH}
+	export LD_LIBRARY_PATH
+}
+
+has_row() { sc-log read --payload t >rows && has rows "$1"; }
+
+# outage_precedes TEXT: the log t has a disconnect just before the first row with TEXT.
+outage_precedes() {
+	local offset
+
+	wait_for has_row "$1"
+	offset=$(grep -nFm1 "$1" rows | cut -d: -f1)
+	wait_for jq -se "any(.kind == \"disconnect\" and .next_offset == $offset)" t/outages.jsonl
+}
+
+@test "a polled document is one row, and a failed poll is an outage" {
+	follow_guide recipes.md 'Poll a URL'
+	start site python3 -u -m http.server -b 127.0.0.1 -d site 0
+	wait_for has site.out http://
+	start capture sc-capture --source-cmd "sh poll $(grep -o 'http://[0-9.:]*' site.out)/now.json" --retry-wait 50ms --log t
+	wait_for has_row aircraft
+	rm site/now.json
+	wait_for has capture.err 'error: 404'
+	printf '{"price":\r\n0.10}' >next
+	mv next site/now.json
+	outage_precedes '{"price":0.10}'
+	run -1 grep -vE 'aircraft|price' rows
+}
+
+@test "MQTT messages are recorded, and a restart of the broker is an outage" {
+	use_mosquitto
+	follow_guide recipes.md 'MQTT'
+	start capture sc-capture --source-cmd 'sh subscribe --unix socket -t news' --retry-wait 50ms --log t
+	printf '%s\n' 'listener 0 socket' 'allow_anonymous true' 'user root' >socket.conf
+	for word in before after; do
+		start broker mosquitto -c socket.conf
+		wait_for mosquitto_pub --unix socket -t news -r -m "$word"$'\nrestart'
+		wait_for has_row "$word"
+	done
+	outage_precedes '"after\nrestart"'
+}
+
+@test "cryptofeed's files give a Binance book" {
+	heading='Import Binance books from cryptofeed'
+	follow_guide recipes.md "$heading"
+	[[ -n ${SC_FEEDS-} ]] || return 0
+	tar --zstd -xf "$SC_FEEDS/recorded.tar.zst"
+	cd recorded
+	sh -ec "$(guide print recipes.md "$heading" 2)"
+	XDG_CACHE_HOME=$PWD/cache "$SC_ROOT/examples/books/book-top" binance data/binance NKNUSDT -n 1 >top
+	jq -c '.bids[0] + .asks[0]' top >best
+	sc-log read data/binance --payload | jq -c 'select(.stream == "nknusdt@bookTicker").data | [.b, .B, .a, .A]' >tickers
+	grep -Fxf best tickers
+}
 
 @test "protobuf feeds; a second run decodes only new binary messages" {
 	mkdir debian # generated code must match the library

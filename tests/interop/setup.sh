@@ -17,6 +17,7 @@
 #     porcupine  porcupine/                    Go modules: cluster/linearizable/go.sum; Go from conda-forge
 #     autobahn   autobahn/                     PyPI: autobahn.txt; Python 2.7 from conda-forge
 #     promtool   promtool/                     PATH, or the system's apt sources, in the version that they have
+#     mosquitto  mosquitto/                    the same
 #     toolchain  toolchain/, libcurl-8.14.1/   conda-forge
 #     jq         jq/                           conda-forge
 #     glibc      glibc-amd64/, glibc-arm64/    conda-forge: the oldest C library that `make dist` supports
@@ -134,25 +135,55 @@ lay_durable() {
 	ln -s "$node" "$out/durable/bin/node"
 }
 
+# download_debs FUNCTION: it downloads into the working directory, and passes its arguments to apt-get.
+download_debs() {
+	# Used if the system's package lists are missing or outdated; needs no root.
+	local own_lists=(-o "Dir::State::Lists=$PWD/apt" -o "Dir::Cache=$PWD/apt")
+
+	mkdir -p apt/partial
+	"$1" || { apt-get -qq "${own_lists[@]}" update && "$1" "${own_lists[@]}"; }
+}
+
 download_promtool() { apt-get -qq "$@" download promtool 2>/dev/null || apt-get -qq "$@" download prometheus; }
+
+# The packages that an installation would add, which include the missing libraries.
+download_mosquitto() {
+	apt-get "$@" --simulate --reinstall --no-install-recommends install mosquitto mosquitto-clients |
+		awk '$1 == "Inst" { print $2 }' | xargs -r apt-get -qq "$@" download
+}
 
 # Debian 12 has promtool only in the server's package, whose installation would start a service.
 extract_promtool() (
-	# Used if the system's package lists are missing or outdated; needs no root.
-	local own_lists=(-o "Dir::State::Lists=$out/promtool/apt" -o "Dir::Cache=$out/promtool/apt")
-
 	rm -rf "$out/promtool"
-	mkdir -p "$out/promtool/apt/partial"
+	mkdir "$out/promtool"
 	cd "$out/promtool"
 	if command -v promtool >/dev/null; then
 		ln -s "$(command -v promtool)" promtool
-	elif download_promtool || { apt-get -qq "${own_lists[@]}" update && download_promtool "${own_lists[@]}"; }; then
+	elif download_debs download_promtool; then
 		dpkg-deb --fsys-tarfile ./*.deb | tar -x --strip-components 3 ./usr/bin/promtool
 		rm -r ./*.deb apt
 	else
 		echo "$0: cannot download promtool; install it in PATH" >&2
 		exit 69
 	fi
+)
+
+# Installing it would start a service too.
+extract_mosquitto() (
+	rm -rf "$out/mosquitto"
+	mkdir "$out/mosquitto"
+	cd "$out/mosquitto"
+	if command -v mosquitto >/dev/null && command -v mosquitto_sub >/dev/null; then
+		return
+	fi
+	if ! download_debs download_mosquitto; then
+		echo "$0: cannot download mosquitto; install it and its clients in PATH" >&2
+		exit 69
+	fi
+	for package in ./*.deb; do
+		dpkg-deb --extract "$package" .
+	done
+	rm -r ./*.deb apt
 )
 
 # Only the checker is kept, not the compiler or its caches.
@@ -211,6 +242,7 @@ install_set() {
 		;;
 	autobahn) set_of autobahn "$out $(<"$here/autobahn.txt")" lay_autobahn ;;
 	promtool) set_of promtool "$(command -v promtool)" extract_promtool ;;
+	mosquitto) set_of mosquitto "$(command -v mosquitto mosquitto_sub)" extract_mosquitto ;;
 	jq) conda_set jq jq=1.8.2 ;;
 	java) set_of java "$(<"$here/java/jars.txt")" "$here/fetch-jars.sh" "$here/java/jars.txt" "$out/java" ;;
 	glibc)
@@ -227,13 +259,13 @@ install_set() {
 		;;
 	*)
 		echo "$0: no set is named '$1'; use quick, venv, python, wsmsg, socketio, clickhouse, node, durable, s3," \
-			"seaweedfs, minio, porcupine, autobahn, promtool, toolchain, glibc, compose, rclone, etcd, jq or java" >&2
+			"seaweedfs, minio, porcupine, autobahn, promtool, mosquitto, toolchain, glibc, compose, rclone, etcd, jq or java" >&2
 		exit 64
 		;;
 	esac
 }
 
-[[ $# -gt 0 ]] || set -- quick python socketio clickhouse durable s3 minio porcupine promtool rclone etcd
+[[ $# -gt 0 ]] || set -- quick python socketio clickhouse durable s3 minio porcupine promtool mosquitto rclone etcd
 for name in "$@"; do
 	install_set "$name"
 done
