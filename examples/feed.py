@@ -21,6 +21,9 @@ PORT = int(sys.argv[1]) if len(sys.argv) > 1 else 0
 RATE = float(sys.argv[2]) if len(sys.argv) > 2 else 10.0
 trade_ids = itertools.count(643660479)
 rng = random.Random(1)
+BACKLOG_MAX = 64 << 20
+subscribers = set()  # all get the same trades
+sender = None  # runs while there are any
 
 
 def frame(opcode, payload):
@@ -57,17 +60,24 @@ async def read_frame(reader):
     return first & 15, bytes(b ^ mask[i % 4] for i, b in enumerate(data))
 
 
-async def send_trades(writer):
+def broadcast(message):
+    for writer in subscribers:
+        if writer.transport.get_write_buffer_size() > BACKLOG_MAX:
+            writer.transport.abort()
+        elif not writer.is_closing():
+            writer.write(message)
+
+
+async def send_trades():
     for n in itertools.count(1):
-        writer.write(text(trade()))
+        broadcast(text(trade()))
         if n % 20 == 0:
-            writer.write(text({"event": "bts:heartbeat", "channel": "", "data": {"status": "success"}}))
-        await writer.drain()
+            broadcast(text({"event": "bts:heartbeat", "channel": "", "data": {"status": "success"}}))
         await asyncio.sleep(1 / RATE)
 
 
 async def serve(reader, writer):
-    sender = None
+    global sender
     try:
         head = (await reader.readuntil(b"\r\n\r\n")).decode("latin-1")
         key = next(line.split(":", 1)[1].strip() for line in head.split("\r\n")
@@ -82,14 +92,17 @@ async def serve(reader, writer):
                 break
             if opcode == 9:
                 writer.write(frame(10, data))
-            if opcode == 1 and json.loads(data).get("event") == "bts:subscribe" and sender is None:
+            if opcode == 1 and json.loads(data).get("event") == "bts:subscribe" and writer not in subscribers:
                 writer.write(text({"event": "bts:subscription_succeeded", "channel": "live_trades_btcusd", "data": {}}))
-                sender = asyncio.ensure_future(send_trades(writer))
+                subscribers.add(writer)
+                sender = sender or asyncio.ensure_future(send_trades())
     except (asyncio.IncompleteReadError, ConnectionError, StopIteration, ValueError):
         pass
     finally:
-        if sender:
+        subscribers.discard(writer)
+        if sender and not subscribers:
             sender.cancel()
+            sender = None
         writer.close()
 
 
