@@ -102,3 +102,31 @@ END
 		run -1 grep -r k3y0123456789 t t.events
 	done
 }
+
+@test "a user's own rule warns of the restart, and --exit-status prevents it" {
+	feed close 4004 ''
+	run -76 service '--exit-on-close 4004'
+	[[ $output == *'service will restart'*'--exit-status 78'* ]]
+	run -78 service '--exit-on-close 4004 --exit-status 78'
+	[[ $output != *'will restart'* ]]
+	run -76 capture --exit-on-close 4004
+	[[ $output != *'will restart'* ]]
+}
+
+warns() { [[ $(sc-log check --levels t) == WARNING*subscription* ]]; }
+
+@test "a refused subscription is a warning until it is corrected, and fatal if none is accepted" {
+	local rule='if .no then {sc_refused: .no} elif .ok then {sc_accepted: true} else empty end'
+
+	feed text '{"no":"OLD"}' text '{"n":1}' next text '{"n":2}' next text '{"no":"OLD"}' text '{"ok":1}' close 1000 '' \
+		next text '{"no":"OLD"}'
+	start capture sc-capture "$url" --exit-on "$rule" --log t
+	wait_for warns
+	has capture.err 'refused a subscription: "OLD"'
+	start capture sc-capture "$url" --exit-on "$rule" --log t
+	wait_for grep -r '"n":2' t/journal
+	wait_for sc-log check --levels t
+	run -0 capture --exit-on "$rule" --map empty --exit-on-close 1000
+	run -76 capture --exit-on "$rule"
+	[[ ${lines[-1]} == *'matched --exit-on: "OLD"' ]]
+}

@@ -250,3 +250,28 @@ while True:
 	[[ $output == *'use --send'* ]]
 	run -64 capture --data x --send y
 }
+
+@test "a document of several lines is one row, once the advice is followed" {
+	feed http "$json"$'{ "now": 1, "aircraft": [\r\n  {"hex":"a"},\n\n  {"hex":"b"}\n] }\n'
+	run -76 capture
+	[[ $output == *--source-cmd*"--header 'Accept: application/json'" ]]
+	run -0 capture --header 'Accept: application/json' --exit-on-close 1000 --retry 0
+	[[ $output == '{ "now": 1, "aircraft": [{"hex":"a"},{"hex":"b"}] }' ]]
+	run -0 capture --header 'Accept: application/json' --count 1 --poll 5s
+	[[ $output == *'--poll has no effect without --store'* ]]
+}
+
+@test "lines that only begin like a document are all recorded" {
+	feed http "$jsonl"$'{"cut\n[1]\n[2]'
+	run -0 capture --exit-on-close 1000
+	[[ ${lines[*]} == *'cut"} [1] [2]' ]]
+}
+
+@test "JSON Lines with the type of an event stream are recorded, and other lines are reported" {
+	feed http "$sse"$'{"a":1}\n \n  {"a":2}\n' next http "$sse"$'plain text\n'
+	prints <(printf '{"a":%d}\n' 1 2) capture --exit-on-close 1000
+	run -0 capture --exit-on-close 1000
+	[[ $output == *"not server-sent events"*"--source-cmd 'curl -sN URL'" ]]
+	run -0 sc-capture --source-cmd "curl -sN $url" --exit-on-close 1000
+	[[ $output == *'"plain text"}' ]]
+}
