@@ -1,6 +1,7 @@
 /* capture/difference.c: see capture/difference.h. */
 #include "capture/difference.h"
 
+#include <ctype.h>
 #include <limits.h>
 #include <stdio.h>
 
@@ -34,6 +35,18 @@ static void add(struct difference *d, const char *path, unsigned distance)
 			 path[0] == '.' ? "" : ".", path);
 }
 
+/* What jq needs around a key. */
+static const char *quote_for(struct sc_span key)
+{
+	for (size_t i = 0; i < key.len; i++) {
+		const unsigned char c = (unsigned char)key.data[i];
+
+		if (c != '_' && !(i ? isalnum(c) : isalpha(c)))
+			return "\"";
+	}
+	return key.len ? "" : "\"";
+}
+
 /* One server writes both, so their members have the same order. */
 static void compare(const struct sc_json *a, const struct sc_json *b, const char *path, int depth,
 		    struct difference *d)
@@ -55,16 +68,21 @@ static void compare(const struct sc_json *a, const struct sc_json *b, const char
 		const bool has_a = sc_json_walk_next(&walk_a, &key, &in_a);
 		const bool has_b = sc_json_walk_next(&walk_b, &key_b, &in_b);
 		char inner[PATH_SIZE];
+		int len;
 
 		if (!has_a && !has_b)
 			return;
 		if (has_a != has_b || !sc_span_equal(key, key_b))
 			break;
 		if (a->kind == SC_JSON_ARRAY)
-			snprintf(inner, sizeof(inner), "%.30s[%u]", path, i);
+			len = snprintf(inner, sizeof(inner), "%s[%u]", path, i);
 		else
-			snprintf(inner, sizeof(inner), "%.30s.%.*s", path, (int)key.len, key.data);
-		compare(&in_a, &in_b, inner, depth + 1, d);
+			len = snprintf(inner, sizeof(inner), "%s.%s%.*s%s", path, quote_for(key),
+				       (int)key.len, key.data, quote_for(key));
+		if (len < PATH_SIZE)
+			compare(&in_a, &in_b, inner, depth + 1, d);
+		else if (!sc_span_equal(in_a.text, in_b.text))
+			add(d, path, 1);
 	}
 	add(d, path, OTHER_SHAPE);
 }

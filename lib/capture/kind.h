@@ -11,22 +11,33 @@
 
 #define SC_KINDS 16384
 
+/* Its messages on one connection. */
+struct sc_kind_side {
+	int64_t latest_us, interval_us;
+	uint32_t count;
+	uint32_t opening;   /* those that came soon after the subscription */
+	uint32_t alone;     /* those that stayed unpaired, since the latest pair */
+	uint32_t heartbeat; /* how many had been sent before the latest */
+};
+
 struct sc_kind {
 	uint64_t id;
 	int64_t used_us;
 	/* For the caller; zero in a new one. */
 	uint64_t paired_key; /* of its latest pair */
 	int64_t paired_us;
-	uint32_t opening;  /* messages that came only around a subscription */
-	uint32_t alone[2]; /* those that only this connection got */
-	uint8_t faults;    /* connections that were given up for it since its latest pair */
-	bool is_shared;    /* different messages of it have reached both connections */
+	struct sc_kind_side sides[2];
+	uint16_t irregular; /* private messages that came on no timer, less those that did */
+	bool is_unprompted; /* it has come more often than heartbeats were sent */
+	bool is_shared;     /* different messages of it have reached both connections */
+	bool is_broadcast;  /* a pair of it cannot have been two replies, or two timers */
 };
 
 uint64_t sc_kind_of(struct sc_span message);
 /* Adds it if necessary, in place of one that has not been used lately. */
 struct sc_kind *sc_kind_find(struct sc_kind kinds[SC_KINDS], uint64_t id, int64_t now_us);
-/* Data has ids, prices or times. A message without a digit may be only a heartbeat. */
-bool sc_kind_has_digit(struct sc_span message);
+bool sc_kind_has_digit(struct sc_span text);
+/* Data has ids, prices or times. A short text without a digit may be only a heartbeat. */
+bool sc_kind_has_value(struct sc_span message);
 
 #endif
