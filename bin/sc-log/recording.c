@@ -25,6 +25,12 @@ static void put_share(struct sc_jsonw *w, const char *key, const struct sc_share
 	sc_jsonw_end(w);
 }
 
+static bool keeps_standby(const struct sc_log *log, const struct sc_health *health)
+{
+	return health->capture.has_standby &&
+	       sc_status_is_held(sc_log_path(log), SC_STATUS_CAPTURE);
+}
+
 void recording_put(struct sc_log *log, const struct sc_health *health, struct sc_jsonw *w)
 {
 	const struct sc_coverage coverage = sc_coverage_read(log, health);
@@ -35,7 +41,8 @@ void recording_put(struct sc_log *log, const struct sc_health *health, struct sc
 		put_share(w, "last_30_days", &coverage.month);
 		sc_jsonw_end(w);
 	}
-	sc_health_put_standby(health, w);
+	if (keeps_standby(log, health))
+		sc_health_put_standby(health, w);
 }
 
 static void print_share(const char *label, const char *window, const struct sc_share *share)
@@ -66,7 +73,7 @@ void recording_print(struct sc_log *log, const struct sc_health *health)
 		print_share("recorded", "last day", &coverage.day);
 		print_share("", "last 30 days", &coverage.month);
 	}
-	if (health->capture.has_standby)
+	if (keeps_standby(log, health))
 		printf("capture      standby connection %s, %" PRIu64 " switch%s since its start\n",
 		       health->standby_is_ready ? "ready" : "not ready", switches,
 		       switches == 1 ? "" : "es");

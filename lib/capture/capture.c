@@ -209,6 +209,8 @@ static int open_output(struct sc_capture *c, struct sc_err *err)
 		.store = c->o->store,
 		.exclusive = c->o->store.store && c->o->resume.program,
 		.has_arrivals = sc_capture_dates_rows(c),
+		.pending_ms = sc_capture_interval_ms(c) +
+			      (c->o->standby ? SC_STANDBY_BACKDATE_MS : 0),
 		.report = &c->report,
 		.ready = on_log_ready,
 		.stored = on_stored,

@@ -29,6 +29,7 @@
 #include "text/textfile.h"
 
 #define SC_CAPTURE_TEXT_MAX (16u << 20) /* of a message file or a command's output */
+#define SC_STANDBY_BACKDATE_MS 4000     /* at most, of the rows that a switch adds to a log */
 #define SC_CAPTURE_DROPPED "dropped the connection to"
 
 /* A message list is a buffer of messages, each followed by a NUL. */
@@ -134,7 +135,7 @@ struct sc_feed_connection {
 
 enum sc_feed_sent { SC_SENT_OPENING, SC_SENT_REPLY, SC_SENT_HEARTBEAT };
 
-/* Its times are from the monotonic clock, except for one. */
+/* Its times are from the monotonic clock, unless noted. */
 struct sc_feed_standby {
 	struct sc_pairing *pairing; /* NULL without --standby */
 	struct sc_feed_connection *connection;
@@ -145,6 +146,7 @@ struct sc_feed_standby {
 	int64_t due_us;       /* the earliest next one */
 	int64_t notice_us;    /* when the active connection matched --reconnect-on, or 0 */
 	int64_t unwatched_us; /* wall clock: the start of the last period without a ready standby */
+	int64_t earliest_us;  /* wall clock: no row is dated before it */
 	uint64_t rows;        /* of this attempt */
 	uint64_t switches;
 	int64_t failures, evictions;
@@ -179,7 +181,8 @@ struct sc_feed_listening {
 	int64_t opened_us;             /* the last connection */
 	int64_t subscribed_us;         /* when the feed can have all its opening messages */
 	int64_t delivered_us[2];       /* its last two rows that were no heartbeats, newest first */
-	bool has_digits;               /* some row of this run had one */
+	bool has_data;                 /* some row of this run was no control message */
+	bool may_extend;               /* no data has followed the last outage yet */
 	bool is_resumed;               /* it has asked for what the last one missed */
 	int64_t deaf_us;               /* when the last outage began; 0: before this run */
 	char reason[320];              /* for it */
@@ -311,8 +314,8 @@ void sc_feed_standby_take(struct sc_feed_connection *from, const struct sc_clien
 void sc_feed_standby_sent(struct sc_feed_connection *from, enum sc_feed_sent what);
 void sc_feed_standby_refused(struct sc_capture *c, const struct sc_err *why);
 void sc_feed_standby_ended(struct sc_capture *c, const struct sc_client_ended *ended);
-/* Whether the active connection should outlast --reconnect-on, because a standby may soon be ready. */
-bool sc_feed_standby_is_awaited(struct sc_capture *c);
+/* Whether FROM should outlast --reconnect-on for now, because the other connection cannot replace it. */
+bool sc_feed_standby_delays_drop(const struct sc_feed_connection *from);
 /* Whether the standby's login may be why the active connection has matched a rule for exiting. */
 bool sc_feed_standby_excuses_exit(struct sc_capture *c);
 /* The active connection has ended. If the standby does not take over, call the second. */

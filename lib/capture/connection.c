@@ -17,7 +17,7 @@ void sc_feed_connection_drop(struct sc_feed_connection *c, enum sc_outcome least
 
 void sc_feed_connection_obey_rules(struct sc_feed_connection *c)
 {
-	if (c->reconnect.code && !(sc_feed_is_active(c) && sc_feed_standby_is_awaited(c->capture)))
+	if (c->reconnect.code && !sc_feed_standby_delays_drop(c))
 		sc_feed_connection_drop(c, SC_OUTCOME_FAILED, &c->reconnect);
 }
 

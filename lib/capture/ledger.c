@@ -312,17 +312,32 @@ static int write_records(struct sc_ledger *l, struct sc_err *err)
 	return rc < 0 ? rc : sync_directory(l, err);
 }
 
+/* Readers treat it as a merged one, which replaces the line that it covers. */
+static struct sc_outage extended(struct sc_outage outage, int64_t ended_us)
+{
+	outage.ended_us = MAX(outage.ended_us, ended_us);
+	outage.last_offset = outage.next_offset;
+	return outage;
+}
+
 static int add_outage(struct sc_ledger *l, struct sc_outage *outage, struct sc_bytes *lines)
 {
 	const size_t start = lines->len;
 	struct sc_note note = { .name = SC_SPAN(SC_NOTE_OUTAGE) };
 
+	if (strcmp(outage->kind, SC_MARK_EXTENSION) == 0) {
+		if (sc_outage_precedes_log(&l->extensible))
+			return 0;
+		*outage = extended(l->extensible, outage->ended_us);
+	}
 	if (!outage->began_us)
 		outage->began_us = MIN(l->deaf_us, outage->ended_us);
 	if (sc_outage_is_gap(outage)) {
 		l->report->status.gaps++;
 		l->report->status.gap_us = (uint64_t)outage->ended_us;
 		l->report->changed = true;
+	} else {
+		l->extensible = *outage;
 	}
 	if (sc_outage_put(outage, lines) < 0)
 		return SC_E_NOMEM;

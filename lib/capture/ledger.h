@@ -23,6 +23,7 @@ int sc_mark_interim(struct sc_bytes *out, uint64_t rows, struct sc_span name, st
 int sc_mark_arrival(struct sc_bytes *out, int64_t time_us); /* of the next rows */
 /* The ledger sets its offset. A start of 0 is the end of the previous run. */
 int sc_mark_outage(struct sc_bytes *out, const struct sc_outage *outage);
+#define SC_MARK_EXTENSION "extension" /* a kind that only moves the end of the last start or disconnect */
 int sc_mark_unmapped(struct sc_bytes *out, int64_t time_us, const char *reason,
 		     struct sc_span message, bool binary);
 /* See sc_feed_report_change. */
@@ -39,6 +40,7 @@ int sc_mark_refusal(struct sc_bytes *out, bool is_refused);
 int sc_mark_receipt(struct sc_bytes *out);
 
 struct sc_ledger {
+	struct sc_outage extensible; /* the last start or disconnect */
 	/* Any thread. */
 	_Atomic uint64_t refused, receipts;
 	int receipt_fd;     /* an eventfd that the caller owns, for new receipts */

@@ -7,12 +7,14 @@
 
 #include "base/peer.h"
 #include "capture/capture_internal.h"
-#include "capture/kind.h"
+#include "capture/control.h"
 
 #define TICK_MS 1000
-#define PAUSE_US 2000000    /* between two ticks, shows that the feed was not being read */
-#define BACKLOG_US 5000000  /* after a pause, in which what is read may date from it */
-#define FAREWELL_US 2000000 /* before the end, in which a row may be the server's last error */
+#define BURST_US 1000           /* after data, in which further rows are not examined */
+#define PAUSE_US 2000000        /* between two ticks, shows that the feed was not being read */
+#define BACKLOG_US 5000000      /* after a pause, in which what is read may date from it */
+#define FAREWELL_US 2000000     /* before the end, in which a row may be the server's last error */
+#define SUBSCRIBING_US 10000000 /* that a feed may take from its greeting to its data */
 #define HEARD_INTERVAL_US 1000000 /* by which the outage after a kill may begin too early */
 
 void sc_feed_mark(struct sc_capture *c, int rc)
@@ -61,6 +63,12 @@ static int64_t sent_us(const struct sc_capture *c, int64_t arrival_us)
 		   MIN(c->listening.subscribed_us, sc_wall_us()));
 }
 
+/* A standby takes this long to show that a channel is missing. */
+static int64_t unconfirmed_us(const struct sc_capture *c)
+{
+	return c->standby.was_ready && !c->pipe.ending ? SC_PAIRING_GRACE_US : 0;
+}
+
 /*
  * A feed starts to deliver some time after it gets the subscription, and a greeting may precede that.
  * Before a second capture, the first one was listening.
@@ -72,7 +80,8 @@ static void end_outage(struct sc_capture *c)
 					  .ended_us = MAX(l->subscribed_us, c->monitor.message_us),
 					  .resumed = l->is_resumed };
 
-	if (l->deaf_us || !c->report.is_second)
+	l->may_extend = l->deaf_us || !c->report.is_second;
+	if (l->may_extend)
 		mark_outage(c, l->deaf_us ? "disconnect" : "start", outage, l->reason);
 	l->subscribed_us = outage.ended_us;
 	sc_feed_mark(c, sc_mark_heard(&c->marks, sent_us(c, l->opened_us)));
@@ -97,20 +106,39 @@ void sc_feed_listening_reach(struct sc_capture *c, enum sc_outcome outcome)
 	}
 }
 
+/* A greeting has ended the outage, but the data began later. After a long wait, the feed was quiet. */
+static void extend_outage(struct sc_capture *c, int64_t data_us)
+{
+	struct sc_feed_listening *l = &c->listening;
+
+	if (data_us > l->subscribed_us && data_us - l->subscribed_us < SUBSCRIBING_US) {
+		mark_outage(c, SC_MARK_EXTENSION, (struct sc_outage){ .ended_us = data_us }, "");
+		l->subscribed_us = data_us;
+	}
+	l->may_extend = false;
+}
+
 void sc_feed_listening_queued(struct sc_capture *c, int64_t arrival_us)
 {
 	struct sc_feed_listening *l = &c->listening;
-	const bool has_digit = sc_kind_has_digit(c->message.payload);
+	bool is_data;
 
-	l->has_digits |= has_digit;
-	if (l->has_digits && !has_digit) /* a pong does not show that data is flowing */
+	if (l->has_data && !l->may_extend && llabs(arrival_us - l->delivered_us[0]) < BURST_US) {
+		l->delivered_us[1] = l->delivered_us[0];
 		return;
+	}
+	is_data = !sc_control_is_likely(c->message.payload);
+	l->has_data |= is_data;
+	if (l->has_data && !is_data)
+		return;
+	if (is_data && l->may_extend)
+		extend_outage(c, arrival_us);
 	l->delivered_us[1] = l->delivered_us[0];
 	l->delivered_us[0] = arrival_us;
 	if (llabs(arrival_us - l->marked_us) < HEARD_INTERVAL_US)
 		return;
 	l->marked_us = arrival_us;
-	sc_feed_mark(c, sc_mark_heard(&c->marks, sent_us(c, arrival_us)));
+	sc_feed_mark(c, sc_mark_heard(&c->marks, sent_us(c, arrival_us - unconfirmed_us(c))));
 }
 
 /* By the wall clock, which also runs while the machine is suspended. */
@@ -179,7 +207,7 @@ static int64_t last_alive_us(struct sc_capture *c)
 	struct sc_feed_listening *l = &c->listening;
 	const bool may_be_farewell = !c->pipe.ending &&
 				     sc_wall_us() - l->delivered_us[0] < FAREWELL_US;
-	const int64_t alive_us = sent_us(c, l->delivered_us[may_be_farewell]);
+	const int64_t alive_us = sent_us(c, l->delivered_us[may_be_farewell] - unconfirmed_us(c));
 
 	note_reading(l);
 	return alive_us - l->resumed_us < BACKLOG_US ? MIN(alive_us, l->paused_us) : alive_us;

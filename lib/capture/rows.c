@@ -140,7 +140,8 @@ static int queue_lines(struct sc_capture *c, const struct sc_client_message *mes
 	if (c->writer && c->line_count)
 		sc_feed_mark(c, sc_resume_mark(&c->resume, c->line_count, &c->marks));
 	if (sc_capture_dates_rows(c) && c->line_count)
-		sc_feed_mark(c, sc_mark_arrival(&c->marks, arrival_us(c)));
+		sc_feed_mark(c, sc_mark_arrival(&c->marks,
+						MAX(arrival_us(c), c->standby.earliest_us)));
 	rc = sc_sink_put(c->pipe.sink, sc_span(c->lines.data, c->lines.len), 0, err);
 	if (rc < 0)
 		return rc;

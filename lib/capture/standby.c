@@ -16,6 +16,7 @@
 #define NOTICE_US 10000000 /* that --reconnect-on waits for a standby */
 #define UNREADY_US 15000000
 #define UNREADY_ROWS 100
+#define GREETING_ROWS 2 /* with the reply to a login */
 #define AGES_APART_US 300000000
 #define LONG_WAIT_MS 600000
 #define FAILURES_MAX 5  /* in a row, before the long wait, if no standby was ever ready */
@@ -86,6 +87,38 @@ static void record_doubt(struct sc_capture *c, const char *reason)
 	sc_pipe_warning(c, reason);
 }
 
+/* Without a FINDING, nothing is printed. */
+static void report_discarded(struct sc_capture *c, const char *finding)
+{
+	const struct sc_feed_standby *s = &c->standby;
+	const uint64_t discarded = sc_pairing_unpaired_rows(s->pairing);
+	const int64_t age_us = sc_mono_us() - s->connection->opened_us +
+			       s->connection->handshake_us;
+	char fields[64], text[700];
+
+	snprintf(fields, sizeof(fields), "\"discarded\":%" PRIu64, discarded);
+	snprintf(text, sizeof(text),
+		 "%s, and %" PRIu64 " of its messages were discarded; if the feed marks each "
+		 "connection's messages, compare them with --standby-key; if it is a queue, remove "
+		 "--standby",
+		 finding ? finding : "", discarded);
+	sc_events_loss(c->pipe.events, "standby_different", fields, finding ? text : NULL);
+	sc_feed_outage(c, "disconnect", sc_wall_us() - age_us, SC_SPAN(""),
+		       "the standby connection got other messages, which were discarded");
+}
+
+/* For a standby that ends before the pairing has a verdict. */
+static bool may_be_queue(const struct sc_capture *c)
+{
+	const struct sc_feed_standby *s = &c->standby;
+	const uint64_t unpaired = sc_pairing_unpaired_rows(s->pairing);
+	const int64_t opened_us = sc_wall_us() - (sc_mono_us() - s->connection->opened_us);
+
+	if (s->was_ready || sc_pairing_has_pairs(s->pairing) || c->monitor.row_us < opened_us)
+		return false;
+	return unpaired > GREETING_ROWS && s->rows - unpaired <= GREETING_ROWS;
+}
+
 static void forget_standby(struct sc_capture *c)
 {
 	struct sc_feed_standby *s = &c->standby;
@@ -93,6 +126,9 @@ static void forget_standby(struct sc_capture *c)
 	const bool was_seamless = s->is_ready && sc_pairing_is_seamless(s->pairing);
 	const int64_t unwatched_us = s->unwatched_us;
 
+	if (may_be_queue(c))
+		report_discarded(c, "the standby connection ended before any data had reached both "
+				    "connections");
 	sc_pairing_leave(s->pairing);
 	note_readiness(c);
 	if (has_surplus && !was_seamless)
@@ -122,20 +158,14 @@ static void close_standby(struct sc_capture *c, const char *reason)
 static void refuse_difference(struct sc_capture *c)
 {
 	struct sc_feed_standby *s = &c->standby;
-	const uint64_t discarded = sc_pairing_unpaired_rows(s->pairing);
-	char paths[SC_DIFFERENCE_SIZE], fields[64], text[700];
+	char paths[SC_DIFFERENCE_SIZE], finding[SC_DIFFERENCE_SIZE + 100];
 
 	sc_difference_find(s->pairing, paths);
-	snprintf(fields, sizeof(fields), "\"discarded\":%" PRIu64, discarded);
-	snprintf(text, sizeof(text),
-		 "the two connections get different messages%s%s, so the standby was closed, and "
-		 "%" PRIu64 " of its messages were discarded; if the feed marks each connection's "
-		 "messages, compare them with --standby-key; if it is a queue, remove --standby",
-		 paths[0] ? " at " : "", paths, discarded);
-	sc_events_loss(c->pipe.events, "standby_different", fields, s->has_warned ? NULL : text);
+	snprintf(finding, sizeof(finding),
+		 "the two connections get different messages%s%s, so the standby was closed",
+		 paths[0] ? " at " : "", paths);
+	report_discarded(c, s->has_warned ? NULL : finding);
 	s->has_warned = true;
-	sc_feed_outage(c, "disconnect", sc_wall_us() - (sc_mono_us() - s->started_us), SC_SPAN(""),
-		       "the standby connection got other messages, which were discarded");
 	if (s->was_ready)
 		hold_off(s, LONG_WAIT_MS);
 	else
@@ -306,7 +336,7 @@ void sc_feed_standby_sent(struct sc_feed_connection *from, enum sc_feed_sent wha
 		sc_pairing_sent_heartbeat(s->pairing, side_of(from));
 	/* A reply to the greeting or the login is a subscription. Later ones may never end. */
 	else if (what == SC_SENT_OPENING ||
-		 (!sc_feed_is_active(from) && s->rows <= 2 && !s->is_ready))
+		 (!sc_feed_is_active(from) && s->rows <= GREETING_ROWS && !s->is_ready))
 		sc_pairing_subscribed(s->pairing);
 }
 
@@ -337,16 +367,22 @@ void sc_feed_standby_opened(struct sc_feed_connection *from)
 	sc_feed_mark(c, sc_mark_standby(&c->marks, false, s->switches));
 }
 
-bool sc_feed_standby_is_awaited(struct sc_capture *c)
+bool sc_feed_standby_delays_drop(const struct sc_feed_connection *from)
 {
+	struct sc_capture *c = from->capture;
 	struct sc_feed_standby *s = &c->standby;
 	const int64_t now_us = sc_mono_us();
 
+	/* One that was dropped for the same notice is closed, but its end is not yet reported. */
+	if (!sc_feed_is_active(from))
+		return s->is_ready && !sc_client_is_open(c->active->client);
 	if (!s->pairing || c->active->needs_fresh_start || !c->active->refusal.has_acceptance)
 		return false;
 	if (!s->notice_us)
 		s->notice_us = now_us;
-	return !s->is_ready && MAX(now_us, s->due_us) < s->notice_us + NOTICE_US;
+	if (sc_pairing_is_ready(s->pairing) && sc_client_is_open(s->connection->client))
+		return false;
+	return MAX(now_us, s->due_us) < s->notice_us + NOTICE_US;
 }
 
 /* Some feeds allow one login, and end the older connection when another arrives. */
@@ -392,7 +428,9 @@ bool sc_feed_standby_take_over(struct sc_capture *c, const struct sc_client_ende
 	report(c, SC_NOTICE, "standby_switch", "switched to the standby connection", ended->err,
 	       -1);
 	sc_client_credit(c->active->client, SC_OUTCOME_LASTED);
+	s->earliest_us = sc_wall_us() - (int64_t)SC_STANDBY_BACKDATE_MS * 1000;
 	sc_pairing_switch(s->pairing, record, c);
+	s->earliest_us = 0;
 	sc_feed_refusal_mark(c);
 	note_readiness(c);
 	return true;
@@ -421,9 +459,12 @@ void sc_feed_standby_active_failed(struct sc_capture *c)
 
 void sc_feed_standby_refused(struct sc_capture *c, const struct sc_err *why)
 {
+	struct sc_err cause = *why;
+
+	snprintf(cause.tried, sizeof(cause.tried), SC_CAPTURE_DROPPED);
 	c->standby.is_refused = true;
 	c->standby.connection->is_ignored = true;
-	sc_client_abort(c->standby.connection->client, why);
+	sc_client_abort(c->standby.connection->client, &cause);
 }
 
 static bool is_refusal(const struct sc_capture *c, const struct sc_client_ended *ended)
@@ -434,7 +475,8 @@ static bool is_refusal(const struct sc_capture *c, const struct sc_client_ended 
 		return true;
 	if (ended->close_code < SC_CAPTURE_CLOSE_CODES && c->o->exit_on_close[ended->close_code])
 		return true;
-	return !s->was_ready && s->failures >= FAILURES_MAX && (ended->was_open || ended->status);
+	return !s->was_ready && s->failures >= FAILURES_MAX &&
+	       (ended->was_open || ended->status / 100 == 4);
 }
 
 void sc_feed_standby_ended(struct sc_capture *c, const struct sc_client_ended *ended)

@@ -49,8 +49,7 @@ static int append(struct sc_feed_writer *w, struct sc_intake_options *in)
 	if (rc < 0)
 		return rc;
 	in->if_next = w->o.exclusive ? state.next_offset : 0;
-	pending_fd = sc_pending_announce(w->o.store.path,
-					 w->o.has_arrivals ? w->o.store.commit_interval_ms : 0);
+	pending_fd = sc_pending_announce(w->o.store.path, w->o.has_arrivals ? w->o.pending_ms : 0);
 	sc_ledger_start(&w->ledger);
 	w->ready = true;
 	(void)eventfd_write(w->ready_fd, 1);

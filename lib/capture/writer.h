@@ -21,6 +21,7 @@ struct sc_feed_writer_options {
 	struct sc_replication_options store; /* its path is the log's */
 	bool exclusive;                      /* fail if another node appends after `ready` */
 	bool has_arrivals;                   /* each row follows a mark with its time */
+	int64_t pending_ms;                  /* by which that may precede its commit */
 	const char *source;                  /* or NULL; the lines are then pairs, of late rows */
 	struct sc_feed_report *report; /* with a source, a zeroed one, which is never written */
 	void (*ready)(void *arg);      /* the log is open, and this node leads */

@@ -1,5 +1,5 @@
 /*
- * log/pending.h: how long a row may wait for a commit interval after its append time.
+ * log/pending.h: how long a row may wait after its append time, for a commit interval or a standby connection.
  *
  * A writer announces its interval as the length of a shared lock on the log's directory. That needs no
  * file, and ends with the process.
