@@ -19,6 +19,7 @@
 #define STRAY_KEPT_US 60000000
 #define STRAYS_MAX 3
 #define IRREGULAR_MAX 20
+#define SERIES_MIN 5
 #define TRIALS_MAX 10
 #define QUEUE_BYTES_MAX (10U << 20)
 #define EARLY_BITS (1U << 20)
@@ -187,6 +188,26 @@ static bool is_data(struct sc_pairing *p, enum sc_side side, const struct entry 
 	       !is_private(kind, side, e) && !is_heartbeat(kind, e) && !is_snapshot(p, side, e);
 }
 
+/* It has only part of a series that the active connection got, and is too young for the rest. */
+static bool awaits_snapshots(const struct sc_pairing *p)
+{
+	const int64_t age_us = p->now_us - p->standby.joined_us;
+
+	for (const struct sc_kind *kind = p->kinds; kind < p->kinds + SC_KINDS; kind++) {
+		const struct sc_kind_side *all = &kind->sides[SC_SIDE_ACTIVE];
+		const struct sc_kind_side *part = &kind->sides[SC_SIDE_STANDBY];
+		const int64_t due_us = all->latest_us - p->connections[SC_SIDE_ACTIVE].opened_us;
+		const bool is_series = !kind->is_shared && !kind->is_broadcast &&
+				       kind->is_unprompted && all->count == all->opening &&
+				       p->now_us - part->latest_us > 2 * part->interval_us;
+
+		if (is_series && part->count >= SERIES_MIN && part->count < all->count &&
+		    age_us < due_us + GRACE_US)
+			return true;
+	}
+	return false;
+}
+
 static bool lacks_channel(struct sc_pairing *p)
 {
 	unsigned overtaken = 0;
@@ -219,7 +240,7 @@ static void continue_trial(struct sc_pairing *p)
 		return;
 	forget_early(p, SC_SIDE_ACTIVE);
 	forget_early(p, SC_SIDE_STANDBY);
-	if (p->now_us < s->settled_us + TRIAL_US || lacks_channel(p))
+	if (p->now_us < s->settled_us + TRIAL_US || lacks_channel(p) || awaits_snapshots(p))
 		return;
 	s->ready_us = p->now_us;
 	s->checked_us = s->sides[SC_SIDE_STANDBY].paired_us - s->skew_us;

@@ -12,6 +12,8 @@
  *   own      It is a pong or a snapshot, or the other connection has an unpaired one of its kind too.
  *   stray    Anything else. It is kept, and three of them, or one for a minute, count as missing.
  *
+ * That is decided again at each verdict and switch, because later messages show more about a kind.
+ *
  * Units     us.
  * Errors    none: without memory, the standby fails.
  * Source    man/sc-capture.1, "STANDBY CONNECTION".

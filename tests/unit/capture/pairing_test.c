@@ -207,6 +207,22 @@ TEST(a_standby_without_a_channel_is_never_ready)
 		CHECK(!sc_pairing_is_ready(p) && now_ms < 60000);
 }
 
+TEST(a_standby_waits_for_the_rest_of_its_snapshots)
+{
+	get_ready(TRADE);
+	sc_pairing_leave(p);
+	for (int i = 0; i < 10; i++)
+		emit(ACTIVE, SNAPSHOT);
+	for (int i = 0; i < 10; i++)
+		emit(STANDBY, SNAPSHOT);
+	play_fine(5000);
+	CHECK(!sc_pairing_is_ready(p));
+	emit(STANDBY, SNAPSHOT);
+	play_fine(500);
+	switch_seamlessly();
+	CHECK_STR(recorded, "");
+}
+
 TEST(a_recurring_message_does_not_stay_one_step_off)
 {
 	connect_both();
