@@ -63,13 +63,16 @@ class Recorded(Feed):
     def __init__(self, directory, venue):
         super().__init__(f"recorded-{venue}", venue)
         prefix = venue.upper().replace("-", "_")
-        self.messages = re.findall(r"^[\d.]+: (.*)", next(directory.glob(f"{prefix}.ws.*")).read_text(), re.M)
-        self.values = [json.loads(message, parse_float=Decimal) for message in self.messages]
-        self.symbols = {index: symbol_of(value) for index, value in enumerate(self.values) if symbol_of(value)}
+        self.load(re.findall(r"^[\d.]+: (.*)", next(directory.glob(f"{prefix}.ws.*")).read_text(), re.M))
         self.numbered &= venue != "okx"
         for path in directory.glob(f"{prefix}.http.*"):
             bodies = dict(re.findall(r"symbol=(\w+)\S* -> [\d.]+: (.*)", path.read_text()))
             self.rest = {index: bodies[symbol] for index, symbol in self.symbols.items()}
+
+    def load(self, messages):
+        self.messages = messages
+        self.values = [json.loads(message, parse_float=Decimal) for message in self.messages]
+        self.symbols = {index: symbol_of(value) for index, value in enumerate(self.values) if symbol_of(value)}
 
     def check(self, books):
         self.books = books

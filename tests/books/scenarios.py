@@ -114,4 +114,5 @@ def main():
             faulty(feed, f"{feed.name}-seed{seed}", random.Random(seed))
 
 
-main()
+if __name__ == "__main__":
+    main()
