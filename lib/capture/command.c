@@ -57,12 +57,34 @@ static void on_exit_of_command(void *arg, const struct sc_child_end *end)
 	sc_feed_command_stop(c);
 }
 
+/* Both the shell and the kernel may send it, and a second signal would discard the last rows. */
+static void on_hangup(void *arg, int signo)
+{
+	struct sc_pipe *pipe = arg;
+
+	if (!pipe->signo)
+		sc_pipe_signal(pipe, signo);
+}
+
+/* A terminal that closes signals only our process group, so the command would keep running. */
+static int watch_hangup(struct sc_pipe *pipe, struct sc_err *err)
+{
+	struct sigaction action;
+
+	if (sigaction(SIGHUP, NULL, &action) == 0 && action.sa_handler == SIG_IGN) /* nohup */
+		return 0;
+	return sc_loop_signal(pipe->loop, SIGHUP, on_hangup, pipe, err);
+}
+
 int sc_feed_command_start(struct sc_feed_connection *c, struct sc_child_options options,
 			  struct sc_err *err)
 {
 	struct sc_feed_command *command = &c->command;
-	int ends[2], rc;
+	int ends[2];
+	int rc = watch_hangup(c->pipe, err);
 
+	if (rc < 0)
+		return rc;
 	if (pipe2(ends, O_CLOEXEC) < 0)
 		return sc_err_sys(err, SC_E_IO, errno, "cannot create a pipe for " OPTION);
 	(void)sc_set_nonblock(ends[0], true);

@@ -49,6 +49,16 @@ record() { sc-capture --retry-wait 10ms --for 60s --source-cmd "$@"; }
 	done <capture.out
 }
 
+@test "a hangup ends the process group too, except under nohup" {
+	start capture env --default-signal=HUP sc-capture --source-cmd 'echo $$; sleep 600 | cat'
+	wait_for lines capture.out 1
+	stop capture HUP
+	[[ $ended -eq 129 ]]
+	wait_for group_gone "$(<capture.out)"
+	run -0 nohup sc-capture --source-cmd 'kill -HUP $PPID; echo 1' --retry-wait 10ms --count 2 --log t
+	prints <(printf '1\n1\n') sc-log read t --payload
+}
+
 @test "what a command leaves running ends with it" {
 	group=$(record 'sleep 600 & echo $$' --exit-on-close 1000)
 	wait_for group_gone "$group"
