@@ -191,10 +191,31 @@ static int hold_document(struct sc_feed_connection *c, struct sc_span line, stru
 	return SC_BYTES_JOIN(&s->document, line, SC_SPAN("\n")) < 0 ? sc_err_nomem(err, TRIED) : 0;
 }
 
+/* Whether an object or array at or after FROM follows another's line, as in no JSON document. */
+static bool has_adjacent_values(struct sc_span text, size_t from)
+{
+	for (size_t i = from; i < text.len; i++) {
+		const bool opens = text.data[i] == '{' || text.data[i] == '[';
+
+		if (opens && text.data[i - 1] == '\n') {
+			const struct sc_span before = sc_json_trim(sc_span(text.data, i));
+			const char last = before.data[before.len - 1];
+
+			if (last == '}' || last == ']')
+				return true;
+		}
+	}
+	return false;
+}
+
 static int extend_document(struct sc_feed_connection *c, struct sc_span *input, struct sc_err *err)
 {
-	int rc = SC_BYTES_JOIN(&c->stream.document, *input);
+	struct sc_feed_stream *s = &c->stream;
+	const size_t held_bytes = s->document.len;
+	int rc = SC_BYTES_JOIN(&s->document, *input);
 
+	if (has_adjacent_values(sc_bytes_span(&s->document), held_bytes))
+		sc_timer_start(s->hold_timer, 0);
 	input->len = 0;
 	c->capture->had_activity = true;
 	return rc < 0 ? sc_err_nomem(err, TRIED) : 0;

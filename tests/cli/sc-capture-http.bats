@@ -267,6 +267,15 @@ while True:
 	[[ ${lines[*]} == *'cut"} [1] [2]' ]]
 }
 
+@test "lines that cannot be a document do not wait for the end of the response" {
+	printf %s "${ok}application/x-ndjson"$'\r\nContent-Length: 999'"$end"$'[INFO] hi\n{"a":1}\r\n{"a":2}\n' >response
+	start server socat -d -d -U TCP-LISTEN:0,bind=127.0.0.1 OPEN:response,ignoreeof
+	wait_for grep 'listening on' server.err
+	start capture sc-capture "http://127.0.0.1:$(sed -n 's/.*listening on .*://p' server.err)/" --header 'Accept: application/x-ndjson'
+	wait_for lines capture.out 3
+	[[ $(paste -sd ' ' capture.out) == '{"$text":"[INFO] hi"} {"a":1} {"a":2}' ]]
+}
+
 @test "JSON Lines with the type of an event stream are recorded, and other lines are reported" {
 	feed http "$sse"$'{"a":1}\n \n  {"a":2}\n' next http "$sse"$'plain text\n'
 	prints <(printf '{"a":%d}\n' 1 2) capture --exit-on-close 1000
