@@ -46,6 +46,10 @@ build() { env -i PATH="$PATH" make -s -C "$SC_ROOT" OUT="$PWD/out" CPPFLAGS="-I$
 	build "$PWD/out/obj/lib/base/err.o"
 }
 
+@test "CC may begin with an assignment" {
+	build CC='LC_ALL=C gcc' "$PWD/out/obj/lib/base/err.o"
+}
+
 @test "another C library or kernel is refused in one line" {
 	mkdir hidden tools
 	touch hidden/features.h
