@@ -396,6 +396,7 @@ void sc_feed_sequence_done(struct sc_capture *c);
 
 /* Passes `marks` to the writer, if there is one, and empties it. RC is that of filling it. */
 void sc_feed_mark(struct sc_capture *c, int rc);
+void sc_feed_outage_between(struct sc_capture *c, int64_t began_us, int64_t ended_us, const char *reason);
 /* It ends now. See sc_mark_outage. */
 void sc_feed_outage(struct sc_capture *c, const char *kind, int64_t began_us, struct sc_span key,
 		    const char *reason);

@@ -51,6 +51,14 @@ void sc_feed_outage(struct sc_capture *c, const char *kind, int64_t began_us, st
 	mark_outage(c, kind, outage, reason);
 }
 
+void sc_feed_outage_between(struct sc_capture *c, int64_t began_us, int64_t ended_us,
+			    const char *reason)
+{
+	const struct sc_outage outage = { .began_us = began_us, .ended_us = ended_us };
+
+	mark_outage(c, "disconnect", outage, reason);
+}
+
 static void mark_change(struct sc_capture *c, enum sc_feed_change change)
 {
 	sc_feed_mark(c, sc_mark_connection(&c->marks, change, 0, ""));
@@ -111,11 +119,12 @@ static void extend_outage(struct sc_capture *c, int64_t data_us)
 {
 	struct sc_feed_listening *l = &c->listening;
 
-	if (data_us > l->subscribed_us && data_us - l->subscribed_us < SUBSCRIBING_US) {
-		mark_outage(c, SC_MARK_EXTENSION, (struct sc_outage){ .ended_us = data_us }, "");
-		l->subscribed_us = data_us;
-	}
 	l->may_extend = false;
+	if (data_us - l->subscribed_us >= SUBSCRIBING_US)
+		return;
+	if (data_us > l->subscribed_us)
+		mark_outage(c, SC_MARK_EXTENSION, (struct sc_outage){ .ended_us = data_us }, "");
+	l->subscribed_us = data_us; /* also if earlier: the next outage may begin from here on */
 }
 
 void sc_feed_listening_queued(struct sc_capture *c, int64_t arrival_us)
@@ -123,6 +132,8 @@ void sc_feed_listening_queued(struct sc_capture *c, int64_t arrival_us)
 	struct sc_feed_listening *l = &c->listening;
 	bool is_data;
 
+	if (!c->writer)
+		return;
 	if (l->has_data && !l->may_extend && llabs(arrival_us - l->delivered_us[0]) < BURST_US) {
 		l->delivered_us[1] = l->delivered_us[0];
 		return;

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
+#include <sys/param.h>
 #include <xxhash.h>
 
 #include "base/clock.h"
@@ -92,6 +93,9 @@ static void report_gap(struct sc_capture *c, const struct baseline *old, number 
 {
 	struct sc_feed_sequence *s = &c->sequence;
 	bool reconnected = old->connection != c->monitor.connections;
+	/* Readers recognize the gap of a reconnect by its including that outage. */
+	const int64_t began_us = reconnected ? MIN(old->seen_us, c->listening.deaf_us)
+					     : old->seen_us;
 	bool keyed = !sc_span_is(old->entry.key, "null"), due = sc_mono_us() >= s->warning_due_us;
 	char fields[KEY_BYTES_MAX + 128], text[KEY_BYTES_MAX + 128], after[24], following[24];
 	struct sc_jsonw w = sc_jsonw_fixed(fields, sizeof(fields));
@@ -106,7 +110,7 @@ static void report_gap(struct sc_capture *c, const struct baseline *old, number 
 		 !old->connection ? ", across a restart"
 		 : reconnected    ? ", across a reconnect"
 				  : "");
-	sc_feed_outage(c, "gap", old->seen_us, keyed ? old->entry.key : SC_SPAN(""), text);
+	sc_feed_outage(c, "gap", began_us, keyed ? old->entry.key : SC_SPAN(""), text);
 	sc_events_loss(c->pipe.events, "feed_gap", fields, due ? text : NULL);
 	if (due)
 		s->warning_due_us = sc_mono_us() + WARNING_INTERVAL_US;

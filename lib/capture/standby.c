@@ -103,8 +103,9 @@ static void report_discarded(struct sc_capture *c, const char *finding)
 		 "--standby",
 		 finding ? finding : "", discarded);
 	sc_events_loss(c->pipe.events, "standby_different", fields, finding ? text : NULL);
-	sc_feed_outage(c, "disconnect", sc_wall_us() - age_us, SC_SPAN(""),
-		       "the standby connection got other messages, which were discarded");
+	/* A queue keeps sending to a consumer until it notices the close. */
+	sc_feed_outage_between(c, sc_wall_us() - age_us, sc_wall_us() + SC_PAIRING_GRACE_US,
+			       "the standby connection got other messages, which were discarded");
 }
 
 /* For a standby that ends before the pairing has a verdict. */
