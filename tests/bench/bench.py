@@ -35,6 +35,7 @@ from recording import recording_benches
 from replication import bench_replication
 from search import bench_search
 from sql_pipe import bench_sql_pipe
+from standby import bench_standby
 from streams import bench_streams
 from subscribers import bench_idle, bench_sub
 from s3_query import bench_s3_query
@@ -115,7 +116,7 @@ class Bench:
 def record(name, unit, ours, theirs, against, reach, better="more"):
     """One line of the table: medians of what each side measured, and their ratio."""
     a, b = statistics.median(ours), statistics.median(theirs)
-    ratio = a / b if b else float("nan")
+    ratio = a / b if b else float("nan") if a else 0.0
     met = "" if reach is None else ("yes" if (ratio >= reach if better == "more" else ratio <= reach) else "NO")
     results.append({"what": name, "unit": unit, "ours": a, "theirs": b, "against": against, "ratio": ratio,
                     "reach": reach, "better": better, "met": met, "rounds": len(ours), "range": [min(ours), max(ours)]})
@@ -554,6 +555,7 @@ BENCHES = {"fanout": bench_fanout, "lagging": bench_lagging, "bulk": bench_bulk,
            "durable": lambda b: bench_durable(b, record, missing),
            "transfer": lambda b: bench_transfer(b, record, missing), "feeds": lambda b: bench_feeds(b, record, missing),
            **recording_benches(record, missing),
+           "standby": lambda b: bench_standby(b, record, missing),
            "books": lambda b: bench_books(b, record),
            "local_segments": lambda b: bench_local_segments(b, record),
            "search": lambda b: bench_search(b, record, missing),
@@ -561,8 +563,9 @@ BENCHES = {"fanout": bench_fanout, "lagging": bench_lagging, "bulk": bench_bulk,
            "sub": lambda b: bench_sub(b, record, missing), "idle": lambda b: bench_idle(b, record, missing),
            "arrow": lambda b: bench_arrow(b, record, missing),
            **pipeline_benches(record, missing)}
-# These must fit into 20 minutes on two cores.
-DEFAULT_GROUPS = ("capture", "append", "bulk", "durable", "fanout", "transfer", "search", "s3_replay", "sql_pipe", "streams")
+# These must fit into 22 minutes on two cores.
+DEFAULT_GROUPS = ("capture", "standby", "append", "bulk", "durable", "fanout", "transfer", "search", "s3_replay", "sql_pipe",
+                  "streams")
 
 
 def main():
