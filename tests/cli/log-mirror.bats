@@ -107,3 +107,14 @@ teardown() { sc_teardown; }
 	run -65 sc-log append --create --mirror third <bad
 	[[ $output == *"é...'"* && $output != *'new log'* ]]
 }
+
+@test "an import that stops at a long line or a schema also advises a new log" {
+	echo '{"type":"object","properties":{"a":{"type":"integer"}}}' >schema
+	printf '[null,"%s",{"a":%s}]\n' 1704099601 1 1704099602 "\"$(printf %03000d 0)\"" >import
+	for option in --schema=schema --max-message=2K; do
+		run -65 sc-log append -q --create --mirror "$option" "first$option" <import
+		[[ $output == *'"a":"000'*'begin again with a new log'* ]]
+		run -1 sc-log append -q --create --mirror "$option" --skip-bad bad "second$option" <import
+		prints <(echo '[1,{"a":1}]') sc-log read "second$option"
+	done
+}

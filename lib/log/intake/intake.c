@@ -67,6 +67,7 @@ static int refuse_line(struct sc_intake *in, struct sc_span line, uint64_t numbe
 
 	if (in->o->keep)
 		return set_aside(in, in->err, line, whole);
+	sc_intake_explain_import(in, line);
 	digits[sc_u64_digits(digits, number)] = 0;
 	sc_err_on(in->err, "on line", digits);
 	sc_err_field_u64(in->err, "line", number);

@@ -117,5 +117,7 @@ int sc_intake_can_evolve(struct sc_intake *in, const struct sc_batch *batch, str
 int sc_intake_evolve(struct sc_intake *in, const struct sc_batch *batch, struct sc_span row);
 /* Adds the remedy to the refusal in in->err. */
 void sc_intake_advise(struct sc_intake *in, const struct sc_batch *batch, struct sc_span row);
+/* If the refused line TEXT is part of an import, adds it and advice to the error. */
+void sc_intake_explain_import(const struct sc_intake *in, struct sc_span text);
 
 #endif

@@ -1,4 +1,5 @@
 /* intake_unwrap.c: decides whether a line is a row, or a row with its offset and time. */
+#include <ctype.h>
 #include <stdio.h>
 
 #include "log/intake/intake_internal.h"
@@ -119,16 +120,19 @@ static void advise_new_log(struct sc_err *err)
 		    remedy);
 }
 
-static int refuse(const struct sc_intake *in, struct sc_span text)
+void sc_intake_explain_import(const struct sc_intake *in, struct sc_span text)
 {
 	const bool has_imported = in->mirror == SC_MIRROR_IMPORT;
-	const bool ends_run = in->o->bad_fd < 0 && !in->o->keep;
+	const bool ends_run = in->o->bad_fd < 0;
+	const bool has_offset = text.len > 1 && text.data[0] == '[' &&
+				isdigit((unsigned char)text.data[1]);
 
+	if (has_offset) /* it is no part of the import, and a separate run can continue with it */
+		return;
 	if (has_imported || (in->o->mirror && sc_span_starts(text, SC_SPAN("[null,"))))
 		quote_line(text, in->err);
 	if (has_imported && ends_run)
 		advise_new_log(in->err);
-	return SC_E_DATA;
 }
 
 int sc_intake_unwrap(struct sc_intake *in, bool has_schema, uint64_t number,
@@ -138,7 +142,7 @@ int sc_intake_unwrap(struct sc_intake *in, bool has_schema, uint64_t number,
 
 	if (in->o->pairs == SC_PAIRS_ALWAYS) {
 		if (read_required(in, row->json, parts, &time_us) < 0)
-			return refuse(in, row->json);
+			return SC_E_DATA;
 	} else if (in->o->pairs == SC_PAIRS_NEVER || row->json.data[0] != '[') {
 		return 0;
 	} else if (!is_implied_pair(in, has_schema, row->json, parts)) {
