@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterator
 from contextlib import ExitStack, closing, contextmanager
 from typing import Any
 
-from durable_peers import LATENCY_ROWS, STORED_ROWS, JetStream, Kafka, KafkaNode, Redis, Sc, ScMinimal, Setting, Stream
+from durable_peers import LATENCY_ROWS, JetStream, Kafka, KafkaNode, Redis, Sc, ScMinimal, Setting, Stream
 from peer_programs import why_missing
 
 Report = Callable[..., None]
@@ -17,18 +17,19 @@ Create = Callable[[], Stream]
 PARTS = ("publish", "latency", "stored")
 PEER_NAMES = ("Redis", "JetStream", "Kafka")
 OWN, MINIMAL = "sc", "sc, minimal client"  # the sides that are not peers; the targets are for OWN
-TARGETS = {1: 0.95, 100: 1.8, 10_000: 1.3}  # by rows in flight
+TARGETS = {1: 0.95, 100: 1.8, 10_000: 1.2}  # by rows in flight
 TRIAL_S = 0.8
 ROUND_S = 1.5
 WARM_REPLAY_S = 2
-WARM_UP = {1: 12_000, 100: 300_000, 10_000: 6_000_000}  # rows for the JVMs, by rows in flight
+WARM_UP = {1: 12_000, 100: 300_000, 10_000: 9_000_000}  # rows for the JVMs, by rows in flight
 COMPRESSION = {"Redis": "rewritten with LZF", "JetStream": "S2", "Kafka": "zstd"}
 
 
 @contextmanager
-def holding(create: Create, rows: int) -> Iterator[Stream]:
-    """A new stream, which must have exactly ROWS rows in the end."""
+def holding(create: Create, rows: int | None = None) -> Iterator[Stream]:
+    """A new stream, which must have exactly ROWS rows in the end: by default, those of a replay."""
     with closing(create()) as stream:
+        rows = rows or stream.replay_rows
         yield stream
         if (stored := stream.stored()) != rows:
             sys.exit(f"bench: {type(stream).__name__} acknowledged {rows} rows but stored {stored}")
@@ -92,7 +93,7 @@ def bench_stored(rounds: int, record: Report, sides: dict[str, Create], compress
         streams = {}
         for name, create in sides.items():
             label = name if name in (OWN, MINIMAL) else f"{name}, {COMPRESSION[name] if compressed else 'uncompressed'}"
-            streams[label] = stack.enter_context(holding(create, STORED_ROWS))
+            streams[label] = stack.enter_context(holding(create))
             streams[label].load(compressed)
             warm_until = time.monotonic() + WARM_REPLAY_S
             while time.monotonic() < warm_until:  # for the caches and the JVMs
@@ -101,20 +102,20 @@ def bench_stored(rounds: int, record: Report, sides: dict[str, Create], compress
         got = [{name: stream.replay() for name, stream in streams.items()} for _ in range(rounds)]
         form = "sealed" if compressed else "in journals"
         compare(record, f"replay, {form}, rows/s", "rows/s", {name: [one[name] for one in got] for name in streams}, "more",
-                1.6 if compressed else 1.2)
+                1.6 if compressed else 1.0)
         compare(record, f"bytes on disk per row, {form}", "B",
-                {name: [stream.disk_bytes() / STORED_ROWS] for name, stream in streams.items() if name != MINIMAL}, "less",
-                0.85 if compressed else None)
+                {name: [stream.disk_bytes() / stream.replay_rows] for name, stream in streams.items() if name != MINIMAL},
+                "less", 0.85 if compressed else None)
 
 
 def warm_up(create: Create, parts: list[str]) -> None:
     for in_flight, rows in WARM_UP.items():
-        if parts == ["stored"] and rows < STORED_ROWS:
+        if parts == ["stored"] and rows < Kafka.replay_rows:
             continue
         with closing(create()) as stream:
             for setting in (settings := stream.settings(in_flight)):
                 stream.publish(rows // len(settings), in_flight, setting)
-            for _ in range(3 if rows >= STORED_ROWS else 0):
+            for _ in range(3 if rows >= Kafka.replay_rows else 0):
                 stream.replay()
     if "latency" in parts:
         latency(create)

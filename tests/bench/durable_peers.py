@@ -17,7 +17,7 @@ from peer_programs import PEERS, free_port, unpacked, wait_for
 
 Setting = tuple[str, ...]
 
-STORED_ROWS = 1_000_000
+SAMPLE_ROWS = 1_000_000  # Kafka's client holds these in memory, and repeats them
 LATENCY_RATE = 500
 LATENCY_ROWS = 4 * LATENCY_RATE  # the first second is not counted
 
@@ -66,6 +66,7 @@ class Stream(ABC):
     """An empty stream, whose files are below `dir`."""
 
     dir: str
+    replay_rows = 8_000_000  # enough to make the start of a subscriber negligible
 
     @abstractmethod
     def settings(self, in_flight: int) -> list[Setting]:
@@ -77,7 +78,7 @@ class Stream(ABC):
 
     @abstractmethod
     def load(self, compressed: bool) -> None:
-        """Store STORED_ROWS rows, untimed."""
+        """Store `replay_rows` rows, untimed."""
 
     @abstractmethod
     def stored(self) -> int:
@@ -149,9 +150,9 @@ class Served(Stream):
         return [got["lat_us"]["p50"], got["lat_us"]["p99"]]
 
     def replay(self) -> float:
-        got = self.subscribe(STORED_ROWS)
-        if got["frames"] != STORED_ROWS:
-            sys.exit(f"bench: a replay had {got['frames']} of {STORED_ROWS} rows")
+        got = self.subscribe(self.replay_rows)
+        if got["frames"] != self.replay_rows:
+            sys.exit(f"bench: a replay had {got['frames']} of {self.replay_rows} rows")
         return float(got["frames_s"])
 
     def close(self) -> None:
@@ -180,7 +181,7 @@ class ScMinimal(Served):
         return self.acknowledge(rows, [[*self.publisher(ticks(self.b, rows), in_flight), "--frame-rows", batch]])
 
     def load(self, compressed: bool) -> None:
-        self.publish(STORED_ROWS, 10_000, ("window=5", "batch=2000"))
+        self.publish(self.replay_rows, 10_000, ("window=5", "batch=2000"))
         self.b.stop(self.server)
         if compressed:
             subprocess.run([self.b.prog("sc-seal"), "-q", "--force", self.log], check=True)
@@ -210,18 +211,19 @@ class Sc(ScMinimal):
             return run_all(self.b, [["sh", "-c", f"exec {command} <{shlex.quote(file.name)}"]])[0]
 
     def subscriber(self) -> list[str]:
-        return sub_command(self.b, f"ws://127.0.0.1:{self.port}/bench", STORED_ROWS)
+        return sub_command(self.b, f"ws://127.0.0.1:{self.port}/bench", self.replay_rows)
 
     def load(self, compressed: bool) -> None:
         super().load(compressed)
-        if (printed := count_lines(self.subscriber())) != STORED_ROWS:
-            sys.exit(f"bench: sc-sub printed {printed} of {STORED_ROWS} rows")
+        if (printed := count_lines(self.subscriber())) != self.replay_rows:
+            sys.exit(f"bench: sc-sub printed {printed} of {self.replay_rows} rows")
 
     def replay(self) -> float:
-        return STORED_ROWS / wall_seconds(self.subscriber())
+        return self.replay_rows / wall_seconds(self.subscriber())
 
 
 class Redis(Served):
+    replay_rows = 1_000_000
     pub_options = ("--proto", "redis", "--xadd")
     fan_options = ("--proto", "redis-stream")
 
@@ -240,7 +242,7 @@ class Redis(Served):
         return [(f"connections={count}",) for count in (1, 4, 20) if count <= in_flight]
 
     def load(self, compressed: bool) -> None:
-        self.publish(STORED_ROWS, 10_000, ("connections=1",))
+        self.publish(self.replay_rows, 10_000, ("connections=1",))
         if compressed:
             self.ask("BGREWRITEAOF")
             while "aof_rewrite_in_progress:1" in self.ask("INFO", "persistence"):
@@ -251,6 +253,7 @@ class Redis(Served):
 
 
 class JetStream(Served):
+    replay_rows = 1_000_000
     pub_options = ("--proto", "nats", "--js")
     fan_options = ("--proto", "nats", "--js-replay", "bench")
 
@@ -280,7 +283,7 @@ class JetStream(Served):
         """A sync for each row would take minutes, and changes neither the files nor their replay."""
         self.b.stop(self.server)
         self.create("2m", "s2" if compressed else "none")
-        self.publish(STORED_ROWS, 4000, ("connections=1",))
+        self.publish(self.replay_rows, 4000, ("connections=1",))
 
     def stored(self) -> int:
         return int(self.ask("INFO")["state"]["messages"])
@@ -320,7 +323,7 @@ class KafkaNode:
                         "--config", config], stdout=subprocess.DEVNULL, check=True)
         self.broker = b.spawn([*self.JAVA, "kafka.Kafka", config], stdout=subprocess.DEVNULL)
         with open(rows, "wb") as file:
-            subprocess.run([*ticks(b, STORED_ROWS), "--json", os.devnull], stdout=file, check=True)
+            subprocess.run([*ticks(b, SAMPLE_ROWS), "--json", os.devnull], stdout=file, check=True)
         wait_for(self.broker, port, "kafka")
         source = os.path.join(os.path.dirname(os.path.realpath(__file__)), "peers", "KafkaClient.java")
         self.client = b.spawn([*self.JAVA, source, str(port), rows], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
@@ -355,7 +358,7 @@ class Kafka(Stream):
         return self.node.ask("publish", self.topic, rows, *(option.split("=")[1] for option in setting))[0]
 
     def load(self, compressed: bool) -> None:
-        self.publish(STORED_ROWS, 10_000, ("window=5", "batch=2000", "compression=" + ("zstd" if compressed else "none")))
+        self.publish(self.replay_rows, 10_000, ("window=5", "batch=2000", "compression=" + ("zstd" if compressed else "none")))
 
     def stored(self) -> int:
         return int(self.node.ask("stored", self.topic)[0])
@@ -364,7 +367,7 @@ class Kafka(Stream):
         return self.node.ask("latency", self.topic, LATENCY_ROWS, LATENCY_RATE)
 
     def replay(self) -> float:
-        return self.node.ask("replay", self.topic, STORED_ROWS)[0]
+        return self.node.ask("replay", self.topic, self.replay_rows)[0]
 
     def close(self) -> None:
         self.node.ask("delete", self.topic)

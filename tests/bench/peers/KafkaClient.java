@@ -154,13 +154,13 @@ public class KafkaClient implements AutoCloseable {
         return took[rate + (count - rate) / 2] / 1e3 + " " + took[rate + (count - rate) * 99 / 100] / 1e3;
     }
 
-    /** Rows a second from the first delivery on, as fanbench measures them. */
+    /** Rows a second from the first request on. */
     double replay(int count) throws IOException {
-        int first = fetch(0), seen = first;
+        int seen = 0;
         long began = System.nanoTime();
         while (seen < count)
             seen = fetch(seen);
-        return (seen - first) * 1e9 / (System.nanoTime() - began);
+        return seen * 1e9 / (System.nanoTime() - began);
     }
 
     long stored(Admin admin) throws Exception {
