@@ -443,7 +443,7 @@ static int check(const struct opts *o, const struct sc_capture_options *c, struc
 		{ "--reply-stored", "--log", c->stored_replies.count && !c->store.path },
 		{ "--store", "--log", c->store.store && !c->store.path },
 		{ "--idle-rows", "--idle or --until-idle",
-		  c->idle_rows && o->net.idle_ms < 0 && c->quiet_ms < 0 },
+		  c->idle_rows && !o->net.has_idle && c->quiet_ms < 0 },
 		{ "sending", "a WebSocket, not --sse, --envelope or --data",
 		  (c->sse || c->envelope || c->data) && sc_capture_sends(c) },
 	};

@@ -108,6 +108,7 @@ struct sc_feed_refusal {
 	uint64_t count;   /* of subscriptions that were refused since the handshake */
 	const char *rule; /* that found the last one, or NULL */
 	struct sc_err why;
+	uint64_t rows;    /* that were no refusals */
 	bool has_acceptance;
 	struct sc_timer *timer;
 };
@@ -145,12 +146,13 @@ struct sc_feed_standby {
 	int64_t started_us;   /* its present attempt, or 0 */
 	int64_t due_us;       /* the earliest next one */
 	int64_t notice_us;    /* when the active connection matched --reconnect-on, or 0 */
-	int64_t unwatched_us; /* wall clock: the start of the last period without a ready standby */
+	int64_t unproven_us;  /* wall clock: since when the active connection may lack a rare channel */
 	int64_t earliest_us;  /* wall clock: no row is dated before it */
 	uint64_t rows;        /* of this attempt */
 	uint64_t switches;
 	int64_t failures, evictions;
 	bool is_ready, was_ready; /* the latter at any time in this run */
+	bool is_in_doubt;         /* a former standby got data that the active connection did not */
 	bool is_refused;          /* it has matched --exit-on */
 	bool active_has_failed;   /* and has not been open since */
 	bool was_blocked;         /* the output, since the last tick */
@@ -160,6 +162,7 @@ struct sc_feed_standby {
 struct sc_feed_rules {
 	struct sc_feed_rule *items;
 	size_t count, running; /* the latter is an index */
+	bool finds_acceptance; /* one can give sc_accepted */
 	struct sc_bytes scratch;
 	struct sc_feed_connection *connection; /* of the current message */
 };
@@ -321,6 +324,8 @@ bool sc_feed_standby_excuses_exit(struct sc_capture *c);
 /* The active connection has ended. If the standby does not take over, call the second. */
 bool sc_feed_standby_take_over(struct sc_capture *c, const struct sc_client_ended *ended);
 void sc_feed_standby_active_failed(struct sc_capture *c);
+/* The latest start of the outage that follows, or INT64_MAX. */
+int64_t sc_feed_standby_unproven_us(const struct sc_capture *c);
 
 int sc_feed_source_init(struct sc_feed_connection *c, struct sc_err *err);
 void sc_feed_source_done(struct sc_feed_connection *c); /* kills a running command */

@@ -233,7 +233,7 @@ void sc_feed_listening_ended(struct sc_capture *c, const struct sc_client_ended 
 	sc_feed_listening_reach(c, ended->outcome);
 	l->outcome = SC_OUTCOME_FAILED;
 	if (sc_outcome_ends_outage(ended->outcome)) {
-		l->deaf_us = last_alive_us(c);
+		l->deaf_us = MIN(last_alive_us(c), sc_feed_standby_unproven_us(c));
 		sc_feed_mark(c, sc_mark_heard(&c->marks, l->deaf_us));
 	}
 	if (ended->was_open)

@@ -16,7 +16,7 @@
 #define SKEW_STEP_US 60000  /* a recurring message may pair with a much older copy */
 #define OPENING_US 20000000 /* after a subscription, in which snapshots are expected */
 #define TIMER_MIN_US 400000
-#define STRAY_KEPT_US 60000000
+#define STRAY_KEPT_US SC_PAIRING_RARE_US
 #define STRAYS_MAX 3
 #define IRREGULAR_MAX 20
 #define SERIES_MIN 5

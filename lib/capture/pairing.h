@@ -24,6 +24,7 @@
 #include "base/bytes.h"
 
 #define SC_PAIRING_GRACE_US 3000000 /* by which one connection may be behind the other */
+#define SC_PAIRING_RARE_US 60000000 /* that it may take to find that a rare channel has stopped */
 
 enum sc_side { SC_SIDE_ACTIVE, SC_SIDE_STANDBY };
 

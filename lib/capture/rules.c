@@ -7,6 +7,7 @@
 #include "capture/capture_internal.h"
 #include "capture/template.h"
 
+#define GREETINGS_MAX 5 /* rows that a feed may send although it accepts nothing */
 #define DAY_MS 86400000
 #define UNCHECKED_FAILURES 10 /* fewer may be those of a feed's greeting */
 
@@ -230,7 +231,10 @@ void sc_feed_rules_react(struct sc_feed_connection *from, const struct sc_client
 	const uint64_t refusals = refusal->count;
 
 	run(from, message, false);
-	refusal->has_acceptance |= is_row && refusal->count == refusals;
+	refusal->rows += is_row && refusal->count == refusals;
+	refusal->has_acceptance |= refusal->rows > (from->capture->rules.finds_acceptance
+							    ? GREETINGS_MAX + refusal->count
+							    : 0);
 }
 
 bool sc_feed_rules_send_cursor(const struct sc_capture *c)
@@ -270,6 +274,7 @@ int sc_feed_rules_init(struct sc_capture *c, struct sc_err *err)
 			rule->option = kinds[k].option;
 			rule->source = kinds[k].sources.items[i];
 			rule->act = kinds[k].act;
+			c->rules.finds_acceptance |= strstr(rule->source, "sc_accepted") != NULL;
 			if (sc_feed_program_init(&rule->program, kinds[k].sources.items[i],
 						 &c->resume.cursor, c->o->rows.text, err) < 0)
 				return sc_err_on(err, "of", rule->option);

@@ -73,18 +73,31 @@ static void note_readiness(struct sc_capture *c)
 	if (s->is_ready)
 		report(c, s->failures ? SC_NOTICE : SC_INFO, "standby_ready",
 		       "the standby connection is ready", NULL, -1);
-	else
-		s->unwatched_us = sc_wall_us() - SC_PAIRING_GRACE_US - LAG_US;
 	s->was_ready |= s->is_ready;
 	sc_feed_mark(c, sc_mark_standby(&c->marks, s->is_ready, s->switches));
 	sc_feed_rows_flush(c);
 }
 
-/* A channel may have been missing for as long as no standby could show that. */
+/* An outage ends an order book, and only a new subscription brings a snapshot. */
+static void resubscribe_if_asked(struct sc_capture *c)
+{
+	if (c->o->on_gap != SC_ON_GAP_RECONNECT)
+		return;
+	sc_feed_rules_reconnect(c->active, "it may have a gap", SC_SPAN(""));
+	c->active->needs_fresh_start = true;
+}
+
 static void record_doubt(struct sc_capture *c, const char *reason)
 {
-	sc_feed_outage(c, "disconnect", c->standby.unwatched_us, SC_SPAN(""), reason);
+	sc_feed_outage(c, "disconnect", c->standby.unproven_us, SC_SPAN(""), reason);
 	sc_pipe_warning(c, reason);
+	resubscribe_if_asked(c);
+}
+
+/* Since when a failure that the pairing finds now can have lasted. */
+static int64_t unnoticed_us(void)
+{
+	return sc_wall_us() - SC_PAIRING_GRACE_US - LAG_US;
 }
 
 /* Without a FINDING, nothing is printed. */
@@ -106,6 +119,7 @@ static void report_discarded(struct sc_capture *c, const char *finding)
 	/* A queue keeps sending to a consumer until it notices the close. */
 	sc_feed_outage_between(c, sc_wall_us() - age_us, sc_wall_us() + SC_PAIRING_GRACE_US,
 			       "the standby connection got other messages, which were discarded");
+	resubscribe_if_asked(c);
 }
 
 /* For a standby that ends before the pairing has a verdict. */
@@ -124,17 +138,18 @@ static void forget_standby(struct sc_capture *c)
 {
 	struct sc_feed_standby *s = &c->standby;
 	const bool has_surplus = sc_pairing_has_surplus(s->pairing, LAG_US);
+	const bool has_old_surplus = sc_pairing_has_surplus(s->pairing, SC_PAIRING_GRACE_US);
 	const bool was_seamless = s->is_ready && sc_pairing_is_seamless(s->pairing);
-	const int64_t unwatched_us = s->unwatched_us;
 
 	if (may_be_queue(c))
 		report_discarded(c, "the standby connection ended before any data had reached both "
 				    "connections");
 	sc_pairing_leave(s->pairing);
 	note_readiness(c);
-	if (has_surplus && !was_seamless)
-		s->unwatched_us = unwatched_us;
-	if (has_surplus)
+	if (has_surplus && was_seamless && !s->is_in_doubt && !has_old_surplus)
+		s->unproven_us = unnoticed_us();
+	s->is_in_doubt |= has_surplus;
+	if (has_surplus || (s->is_in_doubt && s->active_has_failed))
 		record_doubt(c, "messages that only the standby connection got may be missing");
 }
 
@@ -364,7 +379,8 @@ void sc_feed_standby_opened(struct sc_feed_connection *from)
 		return;
 	s->active_has_failed = false;
 	s->notice_us = 0;
-	s->unwatched_us = sc_wall_us();
+	s->unproven_us = sc_wall_us();
+	s->is_in_doubt = false;
 	sc_feed_mark(c, sc_mark_standby(&c->marks, false, s->switches));
 }
 
@@ -419,11 +435,13 @@ bool sc_feed_standby_take_over(struct sc_capture *c, const struct sc_client_ende
 
 	if (!s->pairing || !sc_pairing_is_ready(s->pairing) || c->active->needs_fresh_start)
 		return false;
-	if (!sc_pairing_is_seamless(s->pairing))
+	exchange_roles(c);
+	if (s->is_in_doubt || !sc_pairing_is_seamless(s->pairing))
 		record_doubt(
 			c,
 			"a channel may have been missing before the standby connection was ready");
-	exchange_roles(c);
+	s->is_in_doubt = false;
+	s->unproven_us = unnoticed_us();
 	s->switches++;
 	s->started_us = s->failures = 0;
 	report(c, SC_NOTICE, "standby_switch", "switched to the standby connection", ended->err,
@@ -455,7 +473,16 @@ void sc_feed_standby_active_failed(struct sc_capture *c)
 	}
 	s->active_has_failed = true;
 	close_standby(c, NULL);
+	s->is_in_doubt = false;
 	sc_pairing_restart(s->pairing);
+}
+
+/* A channel may have stopped before the rest, with too little time for a standby to show that. */
+int64_t sc_feed_standby_unproven_us(const struct sc_capture *c)
+{
+	if (!c->standby.pairing || c->pipe.ending || c->standby.due_us == NEVER)
+		return INT64_MAX;
+	return MAX(c->standby.unproven_us, sc_wall_us() - SC_PAIRING_RARE_US);
 }
 
 void sc_feed_standby_refused(struct sc_capture *c, const struct sc_err *why)

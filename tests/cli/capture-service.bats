@@ -130,3 +130,8 @@ warns() { [[ $(sc-log check --levels t) == WARNING*subscription* ]]; }
 	run -76 capture --exit-on "$rule"
 	[[ ${lines[-1]} == *'matched --exit-on: "OLD"' ]]
 }
+
+@test "--idle none still turns off a recipe's limit" {
+	feed text '{"data":[]}'
+	prints <(echo '{"data":[]}') sc-capture --options-file "$SC_ROOT/examples/feeds/okx.options" "$url" --idle none -n 1
+}

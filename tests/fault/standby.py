@@ -518,6 +518,17 @@ async def gap_gets_a_new_subscription(run: Run) -> None:
 
 
 @scenario()
+async def doubt_gets_a_new_subscription(run: Run) -> None:
+    run.feed.deliver = lambda peer, message: peer.send(message[:-1] + b',"to":%d}' % id(peer))
+    run.start("--standby", SEQUENCE, "--on-gap=reconnect")
+    await run.event("standby_different")
+    await run.event("connected", 2)
+    assert "it may have a gap" in run.events("lost")[0]["reason"]
+    run.process.terminate()
+    await run.ended(128 + signal.SIGTERM)
+
+
+@scenario()
 async def briefly_omitted_message_is_recorded_late(run: Run) -> None:
     run.start("--standby")
     await run.event("standby_ready")

@@ -57,9 +57,9 @@ static struct run {
 	struct sc_pairing *pairing;
 	struct connection sides[2];
 	int seed, faults, expected[CHANNELS];
-	int64_t now_us, fault_us, unwatched_us, ping_every_us;
+	int64_t now_us, fault_us, unproven_us, data_us, ping_every_us;
 	uint8_t received[POSITIONS / NBBY]; /* by either connection */
-	bool on_both, prints_rows, is_ready;
+	bool on_both, prints_rows, is_ready, is_in_doubt;
 } run;
 
 static int64_t between(int64_t low, int64_t high)
@@ -94,7 +94,7 @@ static void outage(const char *event)
 	const int64_t subscribed_us = run.sides[SC_SIDE_ACTIVE].subscribed_us;
 
 	print(run.now_us, event, 0);
-	print(run.unwatched_us, "from", 0);
+	print(run.unproven_us, "from", 0);
 	print(MAX(run.now_us, subscribed_us), "until", 0);
 }
 
@@ -156,6 +156,8 @@ static void record(void *arg, const struct sc_pairing_message *message)
 			print(run.now_us, "stale", position);
 		return;
 	}
+	if (line->role == DATA)
+		run.data_us = run.now_us - from->lag_us;
 	if (message->key != key_at(*expected))
 		lose_until(expected, position);
 	if (message->key == key_at(*expected))
@@ -226,8 +228,6 @@ static void note_readiness(void)
 	run.is_ready = !run.is_ready;
 	if (run.is_ready)
 		print(run.now_us, "ready", 0);
-	else
-		run.unwatched_us = run.now_us - SC_PAIRING_GRACE_US - SECOND;
 }
 
 static void replace_standby(void)
@@ -235,12 +235,13 @@ static void replace_standby(void)
 	const bool has_surplus = sc_pairing_has_surplus(run.pairing, SECOND);
 	const bool was_seamless = run.is_ready && sc_pairing_is_seamless(run.pairing);
 	const struct connection *active = &run.sides[SC_SIDE_ACTIVE];
-	const int64_t unwatched_us = run.unwatched_us;
+	const bool has_old_surplus = sc_pairing_has_surplus(run.pairing, SC_PAIRING_GRACE_US);
 
 	sc_pairing_leave(run.pairing);
 	note_readiness();
-	if (has_surplus && !was_seamless)
-		run.unwatched_us = unwatched_us;
+	if (has_surplus && was_seamless && !run.is_in_doubt && !has_old_surplus)
+		run.unproven_us = run.now_us - SC_PAIRING_GRACE_US - SECOND;
+	run.is_in_doubt |= has_surplus;
 	if (has_surplus)
 		outage("outage-surplus");
 	open_connection(SC_SIDE_STANDBY, MAX(run.now_us, active->opened_us + active->lag_us) +
@@ -252,15 +253,20 @@ static void replace_active(void)
 	if (sc_pairing_is_ready(run.pairing)) {
 		run.sides[SC_SIDE_ACTIVE] = run.sides[SC_SIDE_STANDBY];
 		print(run.now_us, "switch", 0);
-		if (!sc_pairing_is_seamless(run.pairing))
+		if (run.is_in_doubt || !sc_pairing_is_seamless(run.pairing))
 			outage("outage-doubt");
+		run.unproven_us = run.now_us - SC_PAIRING_GRACE_US - SECOND;
 		sc_pairing_switch(run.pairing, record, &run.sides[SC_SIDE_ACTIVE]);
 	} else {
+		if (!run.is_in_doubt && !sc_pairing_has_surplus(run.pairing, SECOND))
+			run.unproven_us = MIN(run.data_us, MAX(run.unproven_us,
+							       run.now_us - SC_PAIRING_RARE_US));
 		sc_pairing_restart(run.pairing);
 		open_connection(SC_SIDE_ACTIVE, run.now_us + between(50 * MS, SECOND));
 		outage("outage-unready");
-		run.unwatched_us = run.now_us;
+		run.unproven_us = run.now_us;
 	}
+	run.is_in_doubt = false;
 	replace_standby();
 }
 

@@ -26,7 +26,7 @@ struct sc_net_opts {
 	struct sc_opt_list headers, header_files;
 	const char *origin, *subprotocol, *user_agent, *token_file, *user_file;
 	struct sc_net_way way;
-	bool compress, has_compress, retry_refused;
+	bool compress, has_compress, has_idle, retry_refused;
 	int64_t upgrade_ms, ping_ms, pong_ms, idle_ms;
 	uint64_t message_max, ahead_max;
 	int64_t tries, retry_for_ms, retry_wait_ms;
@@ -80,6 +80,7 @@ struct sc_net_opts {
 	  .standard = "20s", .special = "none", \
 	  .help = "disconnect if nothing arrives for this long after a ping" }, \
 	{ .name = "idle", .letter = 'i', .kind = SC_OPT_DURATION, .arg = "DUR", .into = offsetof(IN, AT.idle_ms), \
+	  .seen = offsetof(IN, AT.has_idle), \
 	  .standard = "none", .special = "none", .help = "reconnect when no message arrives for this long" }, \
 	{ .name = "max-message", .kind = SC_OPT_SIZE, .arg = "SIZE", .into = offsetof(IN, AT.message_max), \
 	  .standard = (MAX), .min = 1, .max = (int64_t)1 << 40, .help = "reject messages larger than this" }, \
