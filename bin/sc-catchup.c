@@ -16,7 +16,7 @@ struct opts {
 	struct sc_common common;
 	struct sc_selection rows;
 	struct sc_consumer_options consumer;
-	bool verify, contiguous, names;
+	bool verify, contiguous, names, reverse;
 	int64_t retries, retry_for_ms;
 	const char *archive, *ca, *time_from;
 };
@@ -32,6 +32,10 @@ static const struct sc_opt options[] = {
 	  .help = "exit with status 79 at an offset gap instead of warning" },
 	SC_OPT_GROUP("Output"),
 	SC_FORMAT_OPTIONS(struct opts, rows),
+	{ .name = "reverse",
+	  .kind = SC_OPT_FLAG,
+	  .into = offsetof(struct opts, reverse),
+	  .help = "print the rows of one log newest first" },
 	{ .name = "names",
 	  .kind = SC_OPT_FLAG,
 	  .into = offsetof(struct opts, names),
@@ -74,7 +78,7 @@ static const struct sc_opt options[] = {
 	  .arg = "FILE",
 	  .into = offsetof(struct opts, ca),
 	  .help = "trust only the certificate authorities in this PEM file" },
-	SC_OPT_SHORT_HELP("from to since until last where payload speed"),
+	SC_OPT_SHORT_HELP("from to since until last where reverse payload speed"),
 	{ .name = NULL },
 };
 
@@ -126,6 +130,7 @@ static const char *printing_option(const struct opts *o)
 	       : o->rows.where            ? "where"
 	       : o->rows.unique           ? "unique"
 	       : o->rows.latest           ? "latest"
+	       : o->reverse               ? "reverse"
 	       : o->names                 ? "names"
 	       : o->time_from             ? "time-from"
 	       : o->rows.count            ? "count"
@@ -149,8 +154,24 @@ static const char *single_option(const struct opts *o)
 	       : o->consumer.name       ? "name"
 	       : o->consumer.ack_given  ? "ack-fd"
 	       : o->archive             ? "archive"
+	       : o->reverse             ? "reverse"
 	       : o->verify              ? "verify"
 					: NULL;
+}
+
+/* A given option that needs the rows oldest first, or NULL. */
+static const char *ascending_option(const struct opts *o)
+{
+	return o->consumer.cursor         ? "cursor"
+	       : o->consumer.start        ? "start"
+	       : o->consumer.exec.command ? "exec"
+	       : o->consumer.name         ? "name"
+	       : o->consumer.ack_given    ? "ack-fd"
+	       : o->rows.unique           ? "unique"
+	       : o->rows.latest           ? "latest"
+	       : o->rows.speed > 0        ? "speed"
+	       : o->time_from             ? "time-from"
+					  : NULL;
 }
 
 static int check(const struct opts *o, char *const *operands, struct sc_err *err)
@@ -160,6 +181,11 @@ static int check(const struct opts *o, char *const *operands, struct sc_err *err
 			   single_option(o));
 		return sc_err_next(err, "run sc-catchup once for each log; a merge can select "
 					"rows with --since and --until");
+	}
+	if (o->reverse && ascending_option(o)) {
+		sc_err_set(err, SC_E_USAGE, TRIED, "--%s needs the rows oldest first",
+			   ascending_option(o));
+		return sc_err_next(err, "omit it or --reverse");
 	}
 	if (o->names && o->rows.payload)
 		return sc_err_set(err, SC_E_USAGE, TRIED,
@@ -199,7 +225,8 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 		.tries = (unsigned)o->retries + 1,
 		.retry_for_ms = o->retry_for_ms,
 		.ca_file = o->ca,
-		.from_earliest = sc_selection_is_from_earliest(&rows) && !o->consumer.cursor,
+		.from_earliest = sc_selection_is_from_earliest(&rows) && !o->consumer.cursor &&
+				 !o->reverse,
 		.stop = sc_stop_requested,
 		.warn = sc_say_warning,
 	};
@@ -212,13 +239,14 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 	if (rc == 0)
 		rc = sc_local_open(&local, count, &rows, &o->consumer, err);
 	local.replay.contiguous = o->contiguous;
+	local.replay.reverse = o->reverse;
 	local.replay.names = o->names || count > 1;
 	if (rc == 0 && o->time_from)
 		rc = sc_jq_compile(o->time_from, &local.replay.time_from, err);
 	if (o->verify)
 		sc_meter_begin("verify", &o->common);
-	else if (!o->consumer.exec.command)
-		sc_meter_begin_output("read", &o->common);
+	else if (rc == 0)
+		sc_local_show_progress(&local, false, &o->common);
 	for (size_t i = 0; rc == 0 && i < count; i++)
 		rc = open_history(o, operands[i], i == 0, &settings, &local.replay.sources[i], err);
 	if (rc == 0) {
@@ -247,6 +275,8 @@ static const struct sc_example examples[] = {
 	  "sc-catchup data/trades data/quotes --since 09:30 --speed 1x" },
 	{ "Find the first ten large trades",
 	  "sc-catchup /backup/trades --where '.amount > 100' --count 10" },
+	{ "Print the last five trades of one symbol",
+	  "sc-catchup data/trades --reverse --where '.sym == \"btcusd\"' --count 5" },
 	{ "Run a command for each row that is new since the last run",
 	  "sc-catchup data/trades --cursor job.cursor --exec ./work.sh" },
 	{ "Compare an archive with its log",

@@ -121,6 +121,24 @@ static int position(struct read_opts *o, struct sc_local *local, struct sc_err *
 	return rc < 0 ? rc : check_start(o, log, source->from, err);
 }
 
+/* tail filters the last rows, but its user may want the last rows that match. */
+static void mention_reverse(const struct read_opts *o, const struct sc_local *local)
+{
+	const unsigned long long last = (unsigned long long)o->rows.last;
+	const bool is_filtered_tail = o->lines && o->rows.where && !o->follow;
+	struct sc_log_state state;
+
+	if (!is_filtered_tail || local->replay.printed >= last)
+		return;
+	if (sc_log_state(sc_history_log(local->replay.sources->history), &state, NULL) < 0 ||
+	    state.rows_before + state.rows <= last)
+		return;
+	sc_say(SC_NOTICE,
+	       "searched only the last %llu row%s; for the last matches, run: "
+	       "sc-catchup %s --reverse --count %llu --where %s",
+	       last, last == 1 ? "" : "s", SC_WORD(local->path), last, SC_WORD(o->rows.where));
+}
+
 static int print_rows(struct read_opts o, const char *path, struct sc_err *err)
 {
 	const struct sc_store_settings settings = {
@@ -144,14 +162,15 @@ static int print_rows(struct read_opts o, const char *path, struct sc_err *err)
 	local.replay.contiguous = o.contiguous;
 	if (rc < 0)
 		return sc_local_close(&local, rc, err);
-	if (!o.consumer.exec.command)
-		sc_meter_begin_output("read", &o.common);
+	sc_local_show_progress(&local, o.follow, &o.common);
 	rc = sc_history_open(path, o.archive ? o.archive : SC_HISTORY_NONE, &settings,
 			     &local.replay.sources->history, err);
 	if (rc == 0)
 		rc = position(&o, &local, err);
 	if (rc == 0)
 		rc = sc_local_run(&local, err);
+	if (rc == 0 && !sc_stop_signal() && isatty(STDERR_FILENO))
+		mention_reverse(&o, &local);
 	if (rc >= 0 && !sc_stop_signal())
 		sc_history_warn_of_outages(&local.replay, o.consumer.cursor != NULL);
 	return sc_local_close(&local, rc, err);

@@ -338,10 +338,14 @@ static void hint_archive(struct sc_history *h)
 		sc_archive_leave_hints(h->archive, h->log);
 }
 
-static void warn_bypassed(const struct sc_history *h, struct sc_err *why)
+/* A reverse replay enters the same damaged file several times. */
+static void warn_bypassed(struct sc_history *h, struct sc_err *why)
 {
-	if (!h->settings || !h->settings->warn)
+	const bool is_repeated = why->last && why->last == h->warned;
+
+	if (!h->settings || !h->settings->warn || is_repeated)
 		return;
+	h->warned = why->last;
 	sc_err_next(why, "reading these rows from the archive; sc-seal repairs the log");
 	h->settings->warn(why);
 }

@@ -6,11 +6,13 @@
 #include <poll.h>
 #include <stdio.h>
 #include <sys/param.h>
+#include <time.h>
 
 #include "cli/append.h"
 #include "cli/meter.h"
 #include "history/latest.h"
 #include "history/pace.h"
+#include "history/reverse.h"
 #include "history/source.h"
 #include "history/unique.h"
 #include "json/line.h"
@@ -18,6 +20,7 @@
 #define BUFFER (256u << 10)
 #define BUFFER_MAX (SC_MESSAGE_MAX + (1u << 20))
 #define DIRECT (32u << 10) /* runs from this size on are written as they are */
+#define ATTEND_MS 50
 
 struct printer {
 	const struct sc_replay *o;
@@ -26,11 +29,13 @@ struct printer {
 	struct sc_unique unique;
 	struct sc_latest latest;
 	struct sc_pace pace;
-	uint64_t left; /* rows still to print */
-	uint64_t live; /* the first offset that is newer than the replay */
-	bool direct;   /* lines go to `out`, without a consumer or a pause */
-	bool plain;    /* the stored lines are the output */
-	bool holding;  /* for --latest */
+	uint64_t left;  /* rows still to print */
+	uint64_t live;  /* the first offset that is newer than the replay */
+	int64_t due_ms; /* of the next attend_reader */
+	bool is_quiet;  /* the last one had nothing to write */
+	bool direct;    /* lines go to `out`, without a consumer or a pause */
+	bool plain;     /* the stored lines are the output */
+	bool holding;   /* for --latest */
 };
 
 static bool running(const struct printer *p)
@@ -38,12 +43,62 @@ static bool running(const struct printer *p)
 	return p->left && !p->o->stop(p->o->arg);
 }
 
+static int write_lines(const struct printer *p, struct sc_span lines, struct sc_err *err)
+{
+	int rc;
+
+	if (p->o->shares_terminal)
+		sc_meter_hide();
+	rc = sc_append_lines(p->o->out_fd, lines, "standard output", err);
+	if (p->o->shares_terminal)
+		sc_meter_unhide();
+	return rc;
+}
+
 static int flush(struct printer *p, struct sc_err *err)
 {
-	int rc = sc_append_lines(p->o->out_fd, sc_bytes_span(&p->out), "standard output", err);
+	int rc = write_lines(p, sc_bytes_span(&p->out), err);
 
 	sc_bytes_clear(&p->out);
 	return rc;
+}
+
+/* Cheap enough to read for every row. */
+static int64_t coarse_ms(void)
+{
+	struct timespec now;
+
+	clock_gettime(CLOCK_MONOTONIC_COARSE, &now);
+	return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+}
+
+/* At intervals, writes what is buffered, or else checks that the output still has a reader. */
+static int attend_reader(struct printer *p, struct sc_err *err)
+{
+	struct pollfd out = { .fd = p->o->out_fd };
+	const int64_t now_ms = coarse_ms();
+
+	if (now_ms < p->due_ms || p->o->consumer)
+		return 0;
+	p->due_ms = now_ms + ATTEND_MS;
+	p->is_quiet = !p->out.len;
+	if (p->out.len)
+		return flush(p, err);
+	if (poll(&out, 1, 0) == 1 && (out.revents & (POLLERR | POLLHUP)))
+		return sc_err_sys(err, SC_E_IO, EPIPE, "cannot write to standard output");
+	return 0;
+}
+
+/* After a row was buffered. A rare match is written at once, since the next run may be far away. */
+static int flush_if_due(struct printer *p, struct sc_err *err)
+{
+	if (p->out.len >= BUFFER)
+		return flush(p, err);
+	if (!p->o->where)
+		return 0;
+	if (p->is_quiet)
+		p->due_ms = 0;
+	return attend_reader(p, err);
 }
 
 /* Prints whole lines that end with row OFFSET. Empty ones only move a consumer's position. */
@@ -56,7 +111,7 @@ static int print(struct printer *p, struct sc_span lines, uint64_t offset, struc
 		return consumer->put(consumer->arg, lines, p->o->count == 1 ? offset : 0, err);
 	if (lines.len >= DIRECT) {
 		rc = flush(p, err);
-		return rc < 0 ? rc : sc_append_lines(p->o->out_fd, lines, "standard output", err);
+		return rc < 0 ? rc : write_lines(p, lines, err);
 	}
 	if (sc_bytes_put(&p->out, lines.data, lines.len) < 0)
 		return sc_err_nomem(err, "cannot print");
@@ -163,7 +218,7 @@ static int take_row(struct printer *p, const struct sc_source *s, struct sc_err 
 		return sc_err_nomem(err, "cannot print");
 	if (to == &p->out) {
 		p->left--;
-		return p->out.len >= BUFFER ? flush(p, err) : 0;
+		return flush_if_due(p, err);
 	}
 	row = (struct sc_latest_row){ sc_bytes_span(to), s->row.offset, s->time_us };
 	if (!p->holding)
@@ -174,8 +229,10 @@ static int take_row(struct printer *p, const struct sc_source *s, struct sc_err 
 /* Reads the next run of S, or waits for one. A run that needs no change is printed at once. */
 static int read_run(struct printer *p, struct sc_source *s, struct sc_err *err)
 {
-	int rc = sc_source_read(s, err);
+	int rc = attend_reader(p, err);
 
+	if (rc == 0)
+		rc = sc_source_read(s, err);
 	if (rc == 0 && s->run.rows)
 		sc_meter_add(s->run.rows, s->run.lines.len);
 	if (rc >= 0 && p->holding && (rc == 1 || s->run.first >= p->live))
@@ -251,6 +308,20 @@ static int merge(struct printer *p, struct sc_err *err)
 	return rc < 0 ? rc : report_position(p, p->o->sources, err);
 }
 
+static int print_reversed(struct printer *p, struct sc_err *err)
+{
+	struct sc_reverse *reverse = sc_reverse_new(p->o->sources);
+	int rc = reverse ? 0 : sc_err_nomem(err, "cannot read");
+
+	while (rc == 0 && running(p) && !sc_reverse_has_ended(reverse)) {
+		rc = sc_reverse_next(reverse, err);
+		if (rc >= 0)
+			rc = rc ? take_row(p, p->o->sources, err) : attend_reader(p, err);
+	}
+	sc_reverse_free(reverse);
+	return rc;
+}
+
 static void report_path(const struct sc_replay *o, const char *option, const struct sc_jq *jq)
 {
 	char text[256];
@@ -313,6 +384,8 @@ static void report_totals(const struct printer *p)
 		 " rows in total%s",
 		 excluded, segments, skipped,
 		 unknown ? "; segments without a schema have no statistics" : "");
+	if (p->o->reverse) /* it enters a segment several times */
+		snprintf(text, sizeof(text), "--where skipped %" PRIu64 " rows in total", skipped);
 	p->o->info(text);
 	counts = sc_jq_counts(p->o->where);
 	snprintf(text, sizeof(text),
@@ -331,12 +404,15 @@ static int note_schema(void *arg, uint64_t version, uint64_t from, struct sc_spa
 	return 0;
 }
 
-int sc_replay_run(const struct sc_replay *o, struct sc_err *err)
+int sc_replay_run(struct sc_replay *o, struct sc_err *err)
 {
+	const uint64_t wanted = o->rows->count ? (uint64_t)o->rows->count : UINT64_MAX;
 	struct printer p = {
 		.o = o,
 		.pace = { .speed = o->rows->speed },
-		.left = o->rows->count ? (uint64_t)o->rows->count : UINT64_MAX,
+		.left = wanted,
+		.due_ms = coarse_ms() + ATTEND_MS,
+		.is_quiet = true,
 		.live = UINT64_MAX,
 		.direct = !o->consumer && o->rows->speed <= 0,
 		.plain = !o->where && !o->unique && !o->time_from && !o->names &&
@@ -363,7 +439,8 @@ int sc_replay_run(const struct sc_replay *o, struct sc_err *err)
 	if (rc == 0 && o->latest && o->follow)
 		rc = sc_history_bounds(o->sources->history, &first, &p.live, err);
 	if (rc == 0)
-		rc = merge(&p, err);
+		rc = o->reverse ? print_reversed(&p, err) : merge(&p, err);
+	o->printed = wanted - p.left;
 	for (size_t i = 0; i < o->count; i++)
 		sc_source_done(&o->sources[i]);
 	flushed = flush(&p, rc == 0 ? err : NULL); /* these rows are correct whatever follows */

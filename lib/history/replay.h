@@ -32,6 +32,8 @@ struct sc_replay {
 	size_t count;
 	bool names;                   /* lines start with their source's name; required for several */
 	bool contiguous;              /* an offset gap is an error instead of a warning */
+	bool reverse;                 /* newest first; see history/reverse.h */
+	bool shares_terminal;         /* with the progress line, which is erased for each write */
 	struct sc_follow *follow;     /* wait for more rows of the only source; may be NULL */
 	int out_fd;                   /* errors call it standard output */
 	const struct sc_replay_consumer *consumer; /* or NULL */
@@ -40,8 +42,9 @@ struct sc_replay {
 	bool (*stop)(void *arg);      /* true ends the replay with 0 */
 	void (*warn)(const struct sc_err *warning);
 	void (*info)(const char *text); /* the filters' paths, and what WHERE skipped; may be NULL */
+	uint64_t printed;             /* rows; set by sc_replay_run */
 };
 
-int sc_replay_run(const struct sc_replay *o, struct sc_err *err);
+int sc_replay_run(struct sc_replay *o, struct sc_err *err);
 
 #endif

@@ -13,6 +13,7 @@
 #include "cli/meter.h"
 #include "cli/opt.h"
 #include "cli/stop.h"
+#include "history/reverse.h"
 #include "json/jq/condition.h"
 #include "log/directory.h"
 
@@ -87,8 +88,9 @@ static int put(void *arg, struct sc_span line, uint64_t offset, struct sc_err *e
 
 	if (rc == 0)
 		rc = sc_sink_put(l->pipe.sink, line, offset, err);
+	/* Without a wait, only timers run. A search must also see its reader or command exit. */
 	if (rc == 0 && !line.len && sc_mono_us() - l->turned_us > TURN_US)
-		rc = turn(l, -1, 0, err);
+		rc = turn(l, -1, l->rows->where ? 1000 : 0, err);
 	while (rc == 0 && sc_pipe_full(&l->pipe) && !sc_stop_signal())
 		rc = turn(l, -1, 1000000, err);
 	return rc;
@@ -192,6 +194,25 @@ int sc_local_open(struct sc_local *l, size_t sources, struct sc_selection *rows,
 	return rc < 0 ? rc : is_consumer ? open_delivery(l, err) : 0;
 }
 
+void sc_local_show_progress(struct sc_local *l, bool follows, const struct sc_common *common)
+{
+	const bool searches = l->rows->where || l->rows->latest;
+	const bool waits = follows || l->rows->speed > 0;
+
+	l->replay.shares_terminal = searches && !waits && !l->delivery && isatty(STDOUT_FILENO);
+	if (l->replay.shares_terminal)
+		sc_meter_begin("search", common);
+	else if (!l->options->exec.command)
+		sc_meter_begin_output("read", common);
+}
+
+static int select_forwards(struct sc_source *s, struct sc_err *err)
+{
+	int rc = sc_history_select(s->history, s->o->rows, s->o->follow, &s->from, &s->end, err);
+
+	return rc == 0 ? sc_history_begin(s->history, s->from, s->end, err) : rc;
+}
+
 int sc_local_position(struct sc_local *l, struct sc_err *err)
 {
 	const struct sc_consumer_options *o = l->options;
@@ -207,9 +228,7 @@ int sc_local_position(struct sc_local *l, struct sc_err *err)
 	if (rc >= 0)
 		rc = o->cursor ? resume(l, next, l->rows, err) : 0;
 	for (struct sc_source *s = p->sources; rc == 0 && s < p->sources + p->count; s++) {
-		rc = sc_history_select(s->history, l->rows, p->follow, &s->from, &s->end, err);
-		if (rc == 0)
-			rc = sc_history_begin(s->history, s->from, s->end, err);
+		rc = p->reverse ? sc_reverse_select(s, err) : select_forwards(s, err);
 		if (rc == 0 && !p->follow && s->from < s->end)
 			sc_meter_expect(s->end - s->from, 0);
 		sc_source_explain(s, false, rc, err);

@@ -11,6 +11,7 @@
 #ifndef SC_PIPE_LOCAL_H
 #define SC_PIPE_LOCAL_H
 
+#include "cli/meter.h"
 #include "history/source.h"
 #include "log/report/status.h"
 #include "pipe/consumer.h"
@@ -37,6 +38,8 @@ struct sc_local {
 /* LOCAL must be zero but for its path. Several SOURCES allow no cursor. A failure needs sc_local_close too. */
 int sc_local_open(struct sc_local *local, size_t sources, struct sc_selection *rows,
 		  const struct sc_consumer_options *options, struct sc_err *err);
+/* Starts the progress line if the rows go to a file, or if a search prints them on the terminal. */
+void sc_local_show_progress(struct sc_local *local, bool follows, const struct sc_common *common);
 /* Once the sources and any follower are open: applies the cursor or --start to ROWS, and sets the
  * sources' ranges. Refuses offsets that are not there. */
 int sc_local_position(struct sc_local *local, struct sc_err *err);
