@@ -31,6 +31,7 @@ from merge import bench_merge
 from messages import bench_messages
 from peer_programs import free_port, unpacked, wait_for, why_missing
 from pipeline import pipeline_benches
+from questions import bench_questions
 from recording import recording_benches
 from replication import bench_replication
 from search import bench_search
@@ -559,12 +560,13 @@ BENCHES = {"fanout": bench_fanout, "lagging": bench_lagging, "bulk": bench_bulk,
            "books": lambda b: bench_books(b, record),
            "local_segments": lambda b: bench_local_segments(b, record),
            "search": lambda b: bench_search(b, record, missing),
+           "questions": lambda b: bench_questions(b, record),
            "merge": lambda b: bench_merge(b, record),
            "sub": lambda b: bench_sub(b, record, missing), "idle": lambda b: bench_idle(b, record, missing),
            "arrow": lambda b: bench_arrow(b, record, missing),
            **pipeline_benches(record, missing)}
 # These must fit into 22 minutes on two cores.
-DEFAULT_GROUPS = ("capture", "standby", "append", "bulk", "durable", "fanout", "transfer", "search", "s3_replay", "sql_pipe",
+DEFAULT_GROUPS = ("capture", "standby", "append", "bulk", "durable", "fanout", "transfer", "search", "s3_replay", "questions",
                   "streams")
 
 
@@ -581,6 +583,7 @@ def main():
     p.add_argument("--table-rounds", type=int, default=1000, help="seal rounds of the table group: 0, or at least 10")
     p.add_argument("--archive-segments", type=int, nargs=2, default=[4_000_000, 200_000], metavar=("S3", "DIRECTORY"),
                    help="sizes of the large archives of the archive_age group")
+    p.add_argument("--questions-mb", type=int, default=1000, help="least size of the rows of the questions group")
     p.add_argument("--durable-parts", nargs="+", choices=PARTS, default=list(PARTS), help="measurements of the durable group")
     p.add_argument("--durable-peers", nargs="+", choices=PEER_NAMES, default=list(PEER_NAMES), help="peers of the durable group")
     o = p.parse_args()
@@ -595,6 +598,7 @@ def main():
         return 0
     b = Bench(o.build, o.tmp, o.rounds)
     b.table_rows, b.table_rounds = o.table_rows, o.table_rounds
+    b.questions_mb = o.questions_mb
     b.archive_segments = o.archive_segments
     b.durable_parts, b.durable_peers = o.durable_parts, o.durable_peers
     seconds = {}
