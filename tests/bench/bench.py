@@ -24,6 +24,7 @@ from archive_age import bench_archive_age
 from arrow_output import bench_arrow
 from cluster import bench_cluster
 from durable import PARTS, PEER_NAMES, bench_durable
+from durable_ext4 import bench_durable_ext4
 from feeds import bench_feeds
 from books import bench_books
 from local_segments import bench_local_segments
@@ -554,6 +555,7 @@ BENCHES = {"fanout": bench_fanout, "lagging": bench_lagging, "bulk": bench_bulk,
            "s3_replay": lambda b: bench_s3_replay(b, record, missing),
            "archive_age": lambda b: bench_archive_age(b, record),
            "durable": lambda b: bench_durable(b, record, missing),
+           "durable_ext4": lambda b: bench_durable_ext4(b, record, missing),
            "transfer": lambda b: bench_transfer(b, record, missing), "feeds": lambda b: bench_feeds(b, record, missing),
            **recording_benches(record, missing),
            "standby": lambda b: bench_standby(b, record, missing),
