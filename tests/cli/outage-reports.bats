@@ -63,6 +63,9 @@ share() { "${with_clock[@]}" sc-log info --json "$1" | jq -e ".recorded | debug 
 	counts '1 gap and 0 outages' t --count 3
 	counts '0 gaps and 1 outage' t --from 3 --where false
 	counts '' t --from 4
+	counts '1 gap and 1 outage' t --reverse
+	counts '' t --reverse --to 3 --count 1
+	counts '1 gap and 0 outages' t --reverse --to 3 --count 2
 	counts '' t --cursor cursor --to 2
 	counts '1 gap and 1 outage' t --cursor cursor
 	counts '' t --cursor cursor

@@ -96,6 +96,13 @@ stops_at_middle() {
 	run -1 grep -E '^GetObject .*/sealed/0*(1|1001)-' s3.log
 }
 
+@test "a search tests little more than the rows since its oldest match" {
+	seq -f '{"n":%g,"pad":"'"$(printf %0300d 0)"'"}' 50000 | sc-log append -q --create t
+	run -0 --separate-stderr sc-catchup t --reverse --where '.n == 30000' --count 1 -v
+	[[ $stderr =~ tested\ ([0-9]+)\ rows ]]
+	((BASH_REMATCH[1] > 20000 && BASH_REMATCH[1] < 28000))
+}
+
 @test "memory stays bounded when the older rows are far larger than the newer ones" {
 	if is_sanitized; then skip 'the sanitizer keeps freed memory'; fi
 	seq -f '"%050000g"' 2000 | sc-log append -q --create t
