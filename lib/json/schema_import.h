@@ -37,6 +37,12 @@ int sc_schema_infer_add(struct sc_schema_infer *infer, const struct sc_json *row
 int sc_schema_infer_finish(struct sc_schema_infer *infer, sc_schema_note_fn *note,
 			   struct sc_schema **ret_schema, struct sc_err *err);
 
+/* Whether an inference has found a string such as "0.5" in COLUMN. */
+static inline bool sc_column_has_quoted_fractions(const struct sc_column *column)
+{
+	return column->type == SC_COL_STRING && column->numbers;
+}
+
 #define SC_MESSAGE_COLUMN "sc_message" /* for a row that is not an object */
 
 /* SC_USE_DERIVE: appends a hexadecimal digit for each column and field, with what the schema does not
@@ -53,6 +59,9 @@ int sc_schema_infer_adopt(struct sc_schema_infer *infer, const struct sc_schema 
 int sc_schema_infer_strings(const struct sc_schema_infer *infer, struct sc_bytes *out);
 /* Restores those FORMS, after sc_schema_infer_adopt has resumed. */
 void sc_schema_infer_adopt_strings(struct sc_schema_infer *infer, struct sc_span forms);
+
+/* Whether the shapes of the next rows (json/shapes.h) have the same effect as those rows. */
+bool sc_schema_infer_accepts_shapes(const struct sc_schema_infer *infer);
 
 struct sc_schema_retype {
 	struct sc_column_text path;

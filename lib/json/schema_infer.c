@@ -5,6 +5,7 @@
 
 #include "base/file.h"
 #include "base/hex.h"
+#include "json/infer_internal.h"
 #include "json/schema_import.h"
 #include "json/schema_internal.h"
 #include "json/strings.h"
@@ -23,10 +24,11 @@
 
 /* What the values of a field have shown. Tables store these bits. */
 enum {
-	LARGE = 1,  /* an integer that a double cannot hold */
-	NUMBER = 2, /* any number */
-	OTHER = 4,  /* anything but an integer that a decimal can hold */
-	SETTLED = 8 /* a map cannot become a struct any more; the row gets no more columns */
+	LARGE = 1,   /* an integer that a double cannot hold */
+	NUMBER = 2,  /* any number */
+	OTHER = 4,   /* anything but an integer that a decimal can hold */
+	SETTLED = 8, /* a map cannot become a struct any more; the row gets no more columns */
+	FRACTION = 8 /* in a string, which never becomes a map: a number such as "0.5" */
 };
 
 /* The row, a member of an object, or all elements of a list or map. */
@@ -346,6 +348,35 @@ static unsigned marks_of(const struct sc_json *value)
 		       : NUMBER | LARGE;
 }
 
+unsigned sc_infer_number_class(const struct sc_json *number)
+{
+	return marks_of(number) * 4 + fits(SC_COL_INT64, number) * 2 + fits(SC_COL_DOUBLE, number);
+}
+
+bool sc_infer_is_special_key(struct sc_span name)
+{
+	return sc_name_is_reserved(name) || sc_span_is(name, OVERFLOW_NAME) ||
+	       sc_span_is(name, SC_MESSAGE_COLUMN) || name.len > EVOLVE_NAME_MAX;
+}
+
+/* Only a log's schema gives these types, which accept a part of a class of values. */
+static bool has_narrow_type(const struct field *field)
+{
+	const enum sc_column_type type = field->column.type;
+
+	for (const struct field *child = field->first; child; child = child->next)
+		if (has_narrow_type(child))
+			return true;
+	return type == SC_COL_INT32 || type == SC_COL_FLOAT || type == SC_COL_BINARY ||
+	       type == SC_COL_TIMESTAMP || type == SC_COL_DECIMAL;
+}
+
+bool sc_schema_infer_accepts_shapes(const struct sc_schema_infer *infer)
+{
+	return infer->use == SC_USE_DERIVE && !is_full(infer, infer->row, FIXED_COLUMNS) &&
+	       !has_narrow_type(infer->row);
+}
+
 /* A writer must correct a string that its binary column cannot decode, but a stored row cannot. */
 static bool accepts(struct sc_schema_infer *infer, const struct field *field)
 {
@@ -382,6 +413,15 @@ static void report_retype(const struct sc_schema_infer *infer, const struct fiel
 	infer->retyped(infer->retyped_arg, &retype);
 }
 
+static void note_string(struct field *field)
+{
+	struct sc_span text = sc_span(field->value.text.data + 1, field->value.text.len - 2);
+
+	field->column.strings = sc_strings_add(field->column.strings, text);
+	if (!(field->marks & FRACTION) && sc_strings_is_fraction(text))
+		field->marks |= FRACTION;
+}
+
 /* Widens FIELD for its current value. */
 static int merge(struct sc_schema_infer *infer, struct field *field)
 {
@@ -397,8 +437,7 @@ static int merge(struct sc_schema_infer *infer, struct field *field)
 		rc = widen(infer, field);
 	field->marks |= marks_of(value);
 	if (rc == 0 && column->type == SC_COL_STRING && infer->use != SC_USE_STORE)
-		field->column.strings = sc_strings_add(
-			column->strings, sc_span(value->text.data + 1, value->text.len - 2));
+		note_string(field);
 	if (rc == 0 && column->type == SC_COL_MAP && value->kind == SC_JSON_OBJECT)
 		rc = choose_struct(infer, field);
 	if (rc == 0 && value->kind >= SC_JSON_ARRAY && column->type != SC_COL_JSON &&
@@ -449,6 +488,8 @@ static struct sc_column column_of(const struct sc_schema_infer *infer, const str
 	if (json && type_of(infer, field) == SC_COL_DECIMAL)
 		column = (struct sc_column){ .type = SC_COL_DECIMAL,
 					     .precision = SC_DECIMAL_DIGITS_MAX };
+	else if (column.type == SC_COL_STRING)
+		column.numbers = field->marks & FRACTION;
 	else
 		column.numbers = json && field->marks & NUMBER;
 	column.name = field->path.name;

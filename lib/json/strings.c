@@ -3,7 +3,8 @@
 
 #include <ctype.h>
 
-#include "json/scan.h"
+#include "json/number_internal.h"
+#include "json/scan_internal.h"
 
 /* Shorter integers, such as prices, have the same width only by chance. */
 #define LONG_DIGITS_MIN 10
@@ -95,6 +96,27 @@ bool sc_strings_is_time_prefix(uint8_t form, struct sc_span text)
 		if (!consume(&text, units[i]))
 			return false;
 	return !text.len && sc_strings_kind(form) == SC_STRINGS_TIMES;
+}
+
+bool sc_strings_is_fraction(struct sc_span text)
+{
+	enum sc_json_kind kind = SC_JSON_NULL;
+	struct sc_scan scan;
+
+	sc_scan_init(&scan, text);
+	return text.len && sc_scan_number(&scan, text.data, &kind) == scan.end &&
+	       kind == SC_JSON_NUMBER;
+}
+
+bool sc_strings_exceeds_decimals(struct sc_span text, size_t decimals)
+{
+	struct sc_decimal number;
+
+	if (!sc_strings_is_fraction(text))
+		return false;
+	number = sc_decimal(text);
+	number.exponent += (int64_t)decimals;
+	return !sc_decimal_integral(&number);
 }
 
 static bool is_numeric(uint8_t form)

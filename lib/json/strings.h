@@ -31,6 +31,10 @@ uint8_t sc_strings_add(uint8_t form, struct sc_span text);
 uint8_t sc_strings_kind(uint8_t form);
 /* Whether TEXT is a time in the layout of FORM that ends after a whole unit, such as 2015-01-01T15. */
 bool sc_strings_is_time_prefix(uint8_t form, struct sc_span text);
+/* Whether TEXT is a number with a decimal point or an exponent. */
+bool sc_strings_is_fraction(struct sc_span text);
+/* Whether TEXT is a number that changes if it is rounded to DECIMALS. */
+bool sc_strings_exceeds_decimals(struct sc_span text, size_t decimals);
 
 static inline bool sc_strings_sort_as_values(uint8_t form)
 {

@@ -7,7 +7,7 @@
 
 #include "base/sys.h"
 #include "json/strings.h"
-#include "sql/trace.h"
+#include "sql/rounding.h"
 #include "table/infer.h"
 
 #define TYPE_SIZE 32
@@ -255,8 +255,10 @@ static void check_strings(struct check *c, const struct finding *f)
 
 static bool holds_numbers(const struct sc_column *c)
 {
-	return c->numbers || c->type == SC_COL_INT32 || c->type == SC_COL_INT64 ||
-	       c->type == SC_COL_FLOAT || c->type == SC_COL_DOUBLE || c->type == SC_COL_DECIMAL;
+	if (c->type == SC_COL_JSON)
+		return c->numbers;
+	return c->type == SC_COL_INT32 || c->type == SC_COL_INT64 || c->type == SC_COL_FLOAT ||
+	       c->type == SC_COL_DOUBLE || c->type == SC_COL_DECIMAL;
 }
 
 /* The SQL type of a former column, or NULL if the advice for numbers and strings covers it. */
@@ -468,6 +470,45 @@ static void check_generated_name(struct check *c, const struct finding *f)
 	report(c, &warning, false);
 }
 
+/* SCHEMA describes the rows, and may be NULL. */
+static void check_rounding(struct check *c, const struct finding *f, const struct sc_schema *schema)
+{
+	struct sc_edit *e = &c->trace.script;
+	struct sc_db_text text = SC_DB_TEXT;
+	struct sc_rounding r;
+	struct sc_err warning;
+	const char *written;
+
+	if (!sc_rounding_find(&c->trace, f->last, f->path, f->depth, &r) ||
+	    !sc_rounding_changes_values(&r, schema, c->log))
+		return;
+	for (struct sc_span rest = sc_edit_span(e, r.first, r.last); rest.len;
+	     rest = sc_span_skip(rest, 1))
+		sc_db_putf(&text, "%c", sc_span_starts(rest, SC_SPAN("|>")) ? '-' : *rest.data);
+	written = sc_edit_keep(e, &text); /* as it was before arrows.c */
+	sc_err_set(&warning, SC_E_DATA, "a comparison rounds the values in",
+		   "%s has numbers with fractions in strings",
+		   r.depth == f->depth && f->depth ? sc_edit_format(e, "'%s'", field_name(c, f))
+						   : written);
+	sc_err_next(&warning, "use TRY_CAST(%s AS DOUBLE)", written);
+	report(c, &warning, false);
+}
+
+static void check_index(struct check *c, const struct finding *f)
+{
+	const struct sc_edit *e = &c->trace.script;
+	struct sc_span text = spelling(c, f);
+	struct sc_err warning;
+
+	if (!sc_edit_is(e, f->last + 1, "[") || !sc_edit_is(e, f->last + 3, "]") ||
+	    !sc_span_is(e->tokens[f->last + 2].text.inner, "0"))
+		return;
+	sc_err_set(&warning, SC_E_DATA, "index 0 is always null in", "the list '%s' counts from 1",
+		   field_name(c, f));
+	sc_err_next(&warning, "use %.*s[1] for its first element", SHOWN(text));
+	report(c, &warning, false);
+}
+
 static void check_expression(struct check *c, size_t last)
 {
 	const struct sc_edit *e = &c->trace.script;
@@ -490,14 +531,38 @@ static void check_expression(struct check *c, size_t last)
 		check_case(c, &f);
 	if (c->inferred && f.column->type == SC_COL_STRUCT && sc_edit_is(e, last + 1, "-> ->>"))
 		check_generated_name(c, &f);
+	if (f.column == f.value.column)
+		check_rounding(c, &f, c->trace.schema);
+	if (f.column->type == SC_COL_LIST)
+		check_index(c, &f);
 	if (f.column->type == SC_COL_STRING)
 		check_strings(c, &f);
 	if (f.column->type == SC_COL_JSON && !continues)
 		check_json(c, &f);
 }
 
+/* The column msg has whole rows, and is not part of their SCHEMA. */
+static void check_msg(struct check *c, const char *view, const struct sc_schema *schema)
+{
+	static const char text[] = "{\"type\":\"object\",\"properties\":"
+				   "{\"msg\":{\"" SC_SCHEMA_KEYWORD "\":\"json\"}}}";
+	struct sc_schema *only_msg = NULL;
+	struct sc_err ignored;
+
+	if (sc_schema_import(sc_span_str(text), NULL, &only_msg, &ignored) < 0)
+		return;
+	if (sc_trace_open(&c->trace, c->sql, view, only_msg))
+		for (size_t at = 1; at < c->trace.script.end; at++)
+			if (sc_trace_value(&c->trace, at).column)
+				check_rounding(c, &(struct finding){ .last = at }, schema);
+	sc_trace_close(&c->trace);
+	sc_schema_free(only_msg);
+}
+
 static void check_script(struct check *c, const char *view, const struct sc_schema *schema)
 {
+	if (!schema || !sc_trace_find(schema, SC_SPAN("msg")))
+		check_msg(c, view, schema);
 	if (!schema)
 		return;
 	if (sc_trace_open(&c->trace, c->sql, view, schema))
@@ -515,6 +580,14 @@ void sc_sql_pitfalls_of_file(const struct sc_sql_view *view, const char *locatio
 	};
 
 	check_script(&c, view->name, schema);
+}
+
+void sc_sql_pitfalls_of_messages(const struct sc_sql_view *view, const char *location,
+				 const struct sc_schema *schema)
+{
+	struct check c = { .sql = view->sql, .kind = "input", .name = location };
+
+	check_msg(&c, view->name, schema);
 }
 
 static void check_log(struct sc_sql_view *view, const struct sc_schema *schema, bool inferred)

@@ -13,6 +13,9 @@
  */
 void sc_sql_pitfalls_of_file(const struct sc_sql_view *view, const char *location,
 			     const struct sc_schema *schema, bool inferred);
+/* For a file whose view has only msg. */
+void sc_sql_pitfalls_of_messages(const struct sc_sql_view *view, const char *location,
+				 const struct sc_schema *schema);
 void sc_sql_pitfalls_of_inference(struct sc_sql_view *view, const struct sc_schema *schema);
 /* The same for a log's own schemas, and that some selected rows have no schema. */
 void sc_sql_pitfalls_of_log(struct sc_sql_view *view);
