@@ -40,7 +40,8 @@ def build(rng: random.Random, log: str, archive: str, has_schema: bool) -> list[
 def selection(rng: random.Random, offsets: list[int]) -> list[str]:
     low, high = sorted(rng.randrange(len(offsets)) for _ in range(2))
     since, until = (datetime.fromtimestamp(FIRST_S + n // 3, UTC).isoformat() for n in (low, high))
-    starts = [[], ["--from", str(max(1, offsets[low] - rng.randrange(2)))], ["--since", since], ["--last", str(len(offsets) - low)]]
+    first = max(1, offsets[low] - rng.randrange(2))
+    starts = [[], ["--from", str(first)], ["--since", since], ["--last", str(len(offsets) - low)]]
     ends = [[], ["--to", str(offsets[high] + rng.randrange(2))], ["--until", until]]
     filters = [[], ["--where", ".k == 7"], ["--where", f".n <= {low + 5}"], ["--where", "[.k, 1] | add < 9"]]
     forms = [[], ["--times"], ["--payload"], ["--names"]]
