@@ -20,6 +20,7 @@
 #include "base/file.h"
 #include "archive/forecast.h"
 #include "archive/archive_internal.h"
+#include "log/format/segment_tail.h"
 
 #define TRIED "cannot read"
 
@@ -44,6 +45,7 @@ struct sc_archive_reader {
 	bool whole;         /* verifying: from its first row */
 	const struct sc_segment_skip *skip;
 	struct sc_forecast *ahead;
+	size_t index_bytes; /* enough for the indexes of skipped segments without a schema, or 0 */
 };
 
 static int refuse(const struct sc_archive_reader *r, bool ahead, uint64_t bound, struct sc_err *err)
@@ -337,7 +339,9 @@ static int enter(struct sc_archive_reader *r, struct sc_err *err)
 			continue;
 		}
 		item = &archive->items[i];
-		rc = sc_archive_segment_open_ahead(archive, item, r->ahead, &segment, err);
+		rc = sc_archive_segment_open_ahead(
+			archive, item, r->ahead, r->index_bytes ? r->index_bytes : SC_SEGMENT_TAIL,
+			&segment, err);
 		if (rc == 0)
 			rc = check_join(r, i, segment, err);
 		if (rc != SC_E_NOLOG)
@@ -639,12 +643,17 @@ static bool must_reopen(const struct sc_archive_reader *r, int rc)
 	return rc == SC_E_NOLOG && (r->blocks ? r->gone_ship : r->gone) != r->first;
 }
 
-static void note_filter(const struct sc_archive_reader *r, const struct sc_run *run)
+static void note_filter(struct sc_archive_reader *r, const struct sc_run *run)
 {
-	bool skipped = run->lines.len == 0;
+	const struct sc_segment *segment = sc_archive_segment_inner(r->segment);
+	const size_t index_bytes = sc_segment_tail_bytes(segment);
+	bool skipped = run->lines.len == 0, has_columns = sc_segment_info(segment)->columns.len;
 
-	if (skipped || sc_segment_info(sc_archive_segment_inner(r->segment))->columns.len)
+	if (skipped || has_columns)
 		sc_forecast_filter(r->ahead, skipped);
+	/* The next segments are probably skipped whole too. The margin saves a second request. */
+	if (skipped && !has_columns && index_bytes > r->index_bytes)
+		r->index_bytes = MIN(index_bytes * 5 / 4 + SC_SEGMENT_TAIL_MIN, SC_SEGMENT_TAIL);
 }
 
 static int next_run(struct sc_archive_reader *r, size_t max_bytes, struct sc_run *ret_run,

@@ -11,6 +11,7 @@
 #include "base/file.h"
 #include "archive/forecast.h"
 #include "archive/archive_internal.h"
+#include "log/format/segment_tail.h"
 
 #define TRIED "cannot read segment"
 
@@ -66,25 +67,26 @@ static int check(const struct sc_archive *archive, const struct sc_archive_segme
 }
 
 static int read_tail(struct sc_archive_segment *s, const struct sc_archive_item *item,
-		     struct sc_forecast *ahead, struct sc_store_info *ret_info, struct sc_err *err)
+		     struct sc_forecast *ahead, size_t tail_bytes, struct sc_store_info *ret_info,
+		     struct sc_err *err)
 {
 	sc_forecast_enter(ahead, SC_FORECAST_SEGMENTS, item);
 	ret_info->size = item->bytes;
-	s->tail_len = sc_forecast_tail(ahead, ret_info->etag, s->tail);
+	s->tail_len = sc_forecast_tail(ahead, tail_bytes, ret_info->etag, s->tail);
 	if (s->tail_len)
 		return 0;
-	return sc_store_tail(s->store, s->key, SC_SEGMENT_TAIL, s->tail, &s->tail_len, ret_info,
-			     err);
+	return sc_store_tail(s->store, s->key, tail_bytes, s->tail, &s->tail_len, ret_info, err);
 }
 
 int sc_archive_segment_open(struct sc_archive *archive, struct sc_archive_item *item,
 			    struct sc_archive_segment **ret_segment, struct sc_err *err)
 {
-	return sc_archive_segment_open_ahead(archive, item, NULL, ret_segment, err);
+	return sc_archive_segment_open_ahead(archive, item, NULL, SC_SEGMENT_TAIL, ret_segment,
+					     err);
 }
 
 int sc_archive_segment_open_ahead(struct sc_archive *archive, struct sc_archive_item *item,
-				  struct sc_forecast *ahead,
+				  struct sc_forecast *ahead, size_t tail_bytes,
 				  struct sc_archive_segment **ret_segment, struct sc_err *err)
 {
 	struct sc_archive_segment *s = sc_calloc(1, sizeof(*s));
@@ -101,16 +103,16 @@ int sc_archive_segment_open_ahead(struct sc_archive *archive, struct sc_archive_
 	s->store = archive->store;
 	sc_archive_key(archive, item, s->key);
 	snprintf(s->name, sizeof(s->name), "%s/%s", sc_store_url(archive->store), s->key);
-	s->tail = sc_malloc(SC_SEGMENT_TAIL);
+	s->tail = sc_malloc(tail_bytes);
 	if (!s->tail)
 		rc = sc_err_nomem(err, TRIED);
 	if (rc == 0)
-		rc = read_tail(s, item, ahead, &info, err);
+		rc = read_tail(s, item, ahead, tail_bytes, &info, err);
 	if (rc == 0) {
 		memcpy(s->etag, info.etag, sizeof(s->etag));
 		s->size = source.size = info.size;
 		source.name = s->name;
-		rc = sc_segment_open(&source, &s->inner, err);
+		rc = sc_segment_open_tail(&source, tail_bytes, &s->inner, err);
 		if (rc == 0)
 			rc = check(archive, s, item, err);
 	}

@@ -19,6 +19,7 @@ struct sc_forecast {
 	struct sc_archive *archive;
 	struct sc_prefetch *prefetch;
 	uint64_t from, end;
+	size_t tail_bytes; /* the first read of a segment */
 	enum sc_forecast_order order;
 	struct sc_archive_item item;
 	char key[SC_ARCHIVE_KEY];
@@ -85,7 +86,7 @@ static void key_of(const struct sc_forecast *f, const struct sc_archive_item *it
 static uint64_t body_bytes(const struct sc_forecast *f, const struct sc_archive_item *item)
 {
 	return item->bytes -
-	       (f->order == SC_FORECAST_SEGMENTS ? MIN(item->bytes, SC_SEGMENT_TAIL) : 0);
+	       (f->order == SC_FORECAST_SEGMENTS ? MIN(item->bytes, f->tail_bytes) : 0);
 }
 
 static void plan_range(const struct sc_forecast *f, struct plan *plan,
@@ -206,13 +207,16 @@ static size_t copy(struct sc_forecast *f, uint64_t at, size_t len, char etag[SC_
 	return got;
 }
 
-size_t sc_forecast_tail(struct sc_forecast *f, char ret_etag[SC_STORE_ETAG_SIZE], void *ret_data)
+size_t sc_forecast_tail(struct sc_forecast *f, size_t tail_bytes, char ret_etag[SC_STORE_ETAG_SIZE],
+			void *ret_data)
 {
 	size_t len;
 
 	if (!f)
 		return 0;
-	len = MIN(f->item.bytes, SC_SEGMENT_TAIL);
+	f->tail_bytes = tail_bytes;
+	f->wanted_bytes = body_bytes(f, &f->item);
+	len = MIN(f->item.bytes, tail_bytes);
 	ret_etag[0] = 0;
 	look_ahead(f, true, 0);
 	return copy(f, f->item.bytes - len, len, ret_etag, ret_data) == len ? len : 0;

@@ -36,16 +36,17 @@ void sc_forecast_filter(struct sc_forecast *ahead, bool skipped);
 /* Drops what was downloaded, because the archive has changed. */
 void sc_forecast_reset(struct sc_forecast *ahead);
 
-/* The last SC_SEGMENT_TAIL bytes, or all of a smaller segment. 0: they are not available. */
-size_t sc_forecast_tail(struct sc_forecast *ahead, char ret_etag[SC_STORE_ETAG_SIZE], void *ret_data);
+/* The last TAIL_BYTES, or all of a smaller segment, and so for later ones. 0: they are not available. */
+size_t sc_forecast_tail(struct sc_forecast *ahead, size_t tail_bytes, char ret_etag[SC_STORE_ETAG_SIZE],
+			void *ret_data);
 /* As sc_prefetch_read. */
 size_t sc_forecast_read(struct sc_forecast *ahead, uint64_t at, size_t len, char etag[SC_STORE_ETAG_SIZE],
 		     void *ret_data);
 
 /* As sc_archive_segment_open and sc_archive_blocks_open. AHEAD outlives what they open. */
 int sc_archive_segment_open_ahead(struct sc_archive *archive, struct sc_archive_item *item,
-				  struct sc_forecast *ahead, struct sc_archive_segment **ret_segment,
-				  struct sc_err *err);
+				  struct sc_forecast *ahead, size_t tail_bytes,
+				  struct sc_archive_segment **ret_segment, struct sc_err *err);
 int sc_archive_blocks_open_ahead(struct sc_archive *archive, const struct sc_archive_item *item,
 				 struct sc_forecast *ahead, struct sc_archive_blocks **ret_blocks,
 				 struct sc_err *err);

@@ -1,8 +1,6 @@
 /* json/strings.c: recognizes numbers and times in strings, by their spelling alone. */
 #include "json/strings.h"
 
-#include <ctype.h>
-
 #include "json/number_internal.h"
 #include "json/scan_internal.h"
 
@@ -13,14 +11,15 @@
 #define LAYOUT_SPACE 0x10 /* instead of T */
 
 /* Consumes PATTERN, in which 9 is any digit, if *TEXT begins with it. */
-static bool consume(struct sc_span *text, const char *pattern)
+static inline __attribute__((always_inline)) bool consume(struct sc_span *text, const char *pattern)
 {
 	size_t len = strlen(pattern);
 
 	if (text->len < len)
 		return false;
+#pragma GCC unroll 10
 	for (size_t i = 0; i < len; i++)
-		if (pattern[i] == '9' ? !isdigit((unsigned char)text->data[i])
+		if (pattern[i] == '9' ? !sc_scan_is_digit(text->data[i])
 				      : text->data[i] != pattern[i])
 			return false;
 	*text = sc_span_skip(*text, len);
@@ -49,6 +48,7 @@ static uint8_t form_of_time(struct sc_span rest)
 	if (consume(&rest, "."))
 		while (fraction < FRACTION_DIGITS_MAX && consume(&rest, "9"))
 			fraction++;
+#pragma GCC unroll 4
 	for (size_t zone = 0; zone < SC_COUNT(zones); zone++) {
 		size_t layout = zone << 5 | (has_space ? LAYOUT_SPACE : 0) | fraction;
 
@@ -64,7 +64,7 @@ static uint8_t form_of(struct sc_span text)
 	bool is_negative = *text.data == '-';
 	struct sc_json number;
 
-	if (!is_negative && !isdigit((unsigned char)*text.data))
+	if (!is_negative && !sc_scan_is_digit(*text.data))
 		return SC_STRINGS_OTHER;
 	if (consume(&text, "9999-99-99"))
 		return form_of_time(text);

@@ -4,10 +4,12 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <xxhash.h>
 
 #include "base/sys.h"
 #include "json/line.h"
+#include "table/stored_shapes.h"
 
 #define TRIED "cannot infer columns"
 
@@ -207,8 +209,19 @@ int sc_inference_add_run(struct sc_schema_infer *infer, struct sc_run run, struc
 	return add_rows(infer, run, &offset, err);
 }
 
-static int read_range(struct sc_inference *in, struct sc_history *history, struct range range,
-		      struct sc_err *err)
+static int add_shapes(struct sc_inference *in, struct sc_stored_shapes *shapes, uint64_t from,
+		      uint64_t end, struct sc_err *err)
+{
+	struct sc_json row;
+	int rc = 0;
+
+	while (rc == 0 && sc_stored_shapes_next(shapes, from, end, &in->offset, &row))
+		rc = sc_schema_infer_add(in->infer, &row, err);
+	return rc;
+}
+
+static int read_runs(struct sc_inference *in, struct sc_history *history, struct range range,
+		     struct sc_stored_shapes *shapes, struct sc_err *err)
 {
 	const struct sc_store_settings *settings = in->settings;
 	int rc = sc_history_begin(history, range.from, range.end, err);
@@ -222,10 +235,28 @@ static int read_range(struct sc_inference *in, struct sc_history *history, struc
 		if (rc <= 0)
 			return rc; /* the end may come early, and more rows later */
 		next = run.last + 1;
+		if (!run.lines.len) {
+			rc = add_shapes(in, shapes, run.first, MIN(next, range.end), err);
+			continue;
+		}
 		sc_run_truncate(&run, range.end);
 		rc = run.rows ? add_rows(in->infer, run, &in->offset, err) : 0;
 	}
 	return rc < 0 ? rc : sc_inference_skip(in, range.from, range.end, err);
+}
+
+static int read_range(struct sc_inference *in, struct sc_history *history, struct range range,
+		      struct sc_err *err)
+{
+	struct sc_stored_shapes shapes;
+	int rc;
+
+	sc_stored_shapes_init(&shapes, in->infer, range.from);
+	sc_history_skip(history, &shapes.skip);
+	rc = read_runs(in, history, range, &shapes, err);
+	sc_history_skip(history, NULL);
+	sc_stored_shapes_done(&shapes);
+	return rc;
 }
 
 /* The first part of RANGE that is not done. It may be empty. */

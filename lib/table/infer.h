@@ -48,7 +48,10 @@ static inline bool sc_inference_retype_is_disruptive(const struct sc_schema_rety
 bool sc_inference_includes(const struct sc_inference *inference, struct sc_span text);
 /* Declares that the rows in [FROM, END) need not be read. */
 int sc_inference_skip(struct sc_inference *inference, uint64_t from, uint64_t end, struct sc_err *err);
-/* Reads the rows in [FROM, END) that it has neither read nor skipped. It may go on after an error. */
+/*
+ * Reads the rows in [FROM, END) that it has neither read nor skipped, or their stored shapes. FROM is
+ * not 0. It may go on after an error.
+ */
 int sc_inference_read(struct sc_inference *inference, struct sc_history *history, uint64_t from, uint64_t end,
 		      struct sc_err *err);
 

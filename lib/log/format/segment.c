@@ -15,6 +15,7 @@
 
 #include "base/file.h"
 #include "log/format/segment_internal.h"
+#include "log/format/segment_tail.h"
 
 #define TRIED "cannot read segment"
 
@@ -110,8 +111,8 @@ static int no_segment(const struct sc_segment *s, const char *what, struct sc_er
 }
 
 /* Of the seek table: number of entries and size; read it and the index whole. */
-static int find_index(struct sc_segment *s, size_t *ret_count, size_t *ret_index_len,
-		      struct sc_err *err)
+static int find_index(struct sc_segment *s, size_t tail_bytes, size_t *ret_count,
+		      size_t *ret_index_len, struct sc_err *err)
 {
 	uint64_t size = s->source.size, count, table, index;
 	const char *foot;
@@ -119,7 +120,7 @@ static int find_index(struct sc_segment *s, size_t *ret_count, size_t *ret_index
 
 	if (size < SC_SKIP_HEAD + SC_SEEK_ENTRY + SC_SEEK_FOOT + SC_INDEX_HEAD)
 		return no_segment(s, "it ends too early", err);
-	rc = read_tail(s, size < SC_SEGMENT_TAIL ? (size_t)size : SC_SEGMENT_TAIL, err);
+	rc = read_tail(s, size < tail_bytes ? (size_t)size : tail_bytes, err);
 	if (rc < 0)
 		return rc;
 	foot = s->tail.data + s->tail.len - SC_SEEK_FOOT;
@@ -185,13 +186,13 @@ static int newer_format(const struct sc_segment *s, struct sc_err *err)
 	return SC_E_CONFIG;
 }
 
-static int read_index(struct sc_segment *s, struct sc_err *err)
+static int read_index(struct sc_segment *s, size_t tail_bytes, struct sc_err *err)
 {
 	size_t count = 0, len = 0, json;
 	const char *at, *what;
 	char words[80];
 	bool is_other, is_intact;
-	int rc = find_index(s, &count, &len, err);
+	int rc = find_index(s, tail_bytes, &count, &len, err);
 
 	if (rc < 0)
 		return rc;
@@ -205,8 +206,8 @@ static int read_index(struct sc_segment *s, struct sc_err *err)
 			   sc_hash_of(at + SC_INDEX_HEAD, json).bytes, SC_HASH_LEN) == 0;
 	if (!is_other && !is_intact)
 		return damaged_index(s, "the index does not match its checksum", err);
-	rc = sc_segment_index_get(sc_span(at + SC_INDEX_HEAD, json), &s->info, &s->checkpoint,
-				  &s->frames, &what);
+	s->index = sc_span(at + SC_INDEX_HEAD, json);
+	rc = sc_segment_index_get(s->index, &s->info, &s->checkpoint, &s->frames, &what);
 	if (rc == SC_E_NOMEM)
 		return sc_err_nomem(err, TRIED);
 	if (rc == SC_E_CONFIG || (rc < 0 && is_other && is_intact))
@@ -223,8 +224,8 @@ static int read_index(struct sc_segment *s, struct sc_err *err)
 	return 0;
 }
 
-int sc_segment_open(const struct sc_segment_source *source, struct sc_segment **ret_segment,
-		    struct sc_err *err)
+int sc_segment_open_tail(const struct sc_segment_source *source, size_t tail_bytes,
+			 struct sc_segment **ret_segment, struct sc_err *err)
 {
 	struct sc_segment *s = sc_calloc(1, sizeof(*s));
 	int rc;
@@ -236,7 +237,7 @@ int sc_segment_open(const struct sc_segment_source *source, struct sc_segment **
 	sc_bytes_init(&s->checkpoint, SC_BLOCK_EXT_MAX);
 	sc_bytes_init(&s->raw, SIZE_MAX / 2);
 	sc_decoded_init(&s->decoded);
-	rc = read_index(s, err);
+	rc = read_index(s, tail_bytes, err);
 	if (rc < 0) {
 		sc_segment_close(s);
 		return rc;
@@ -245,6 +246,12 @@ int sc_segment_open(const struct sc_segment_source *source, struct sc_segment **
 	s->offset = s->info.first;
 	*ret_segment = s;
 	return 0;
+}
+
+int sc_segment_open(const struct sc_segment_source *source, struct sc_segment **ret_segment,
+		    struct sc_err *err)
+{
+	return sc_segment_open_tail(source, SC_SEGMENT_TAIL, ret_segment, err);
 }
 
 int sc_segment_open_fd(int fd, const char *name, struct sc_segment **ret_segment,
@@ -260,7 +267,7 @@ int sc_segment_open_fd(int fd, const char *name, struct sc_segment **ret_segment
 		return rc;
 	}
 	source.size = (uint64_t)st.st_size;
-	return sc_segment_open(&source, ret_segment, err);
+	return sc_segment_open_tail(&source, SC_SEGMENT_TAIL_MIN, ret_segment, err);
 }
 
 void sc_segment_tolerate(struct sc_segment *s)
@@ -284,6 +291,19 @@ void sc_segment_close(struct sc_segment *s)
 const struct sc_segment_info *sc_segment_info(const struct sc_segment *s)
 {
 	return &s->info;
+}
+
+size_t sc_segment_tail_bytes(const struct sc_segment *s)
+{
+	return (size_t)(s->source.size - s->lines_end);
+}
+
+bool sc_segment_shapes(const struct sc_segment_info *info, struct sc_json *ret_shapes)
+{
+	const struct sc_segment *s = SC_CONTAINER_OF(info, const struct sc_segment, info);
+	const struct sc_json index = { .kind = SC_JSON_OBJECT, .text = sc_json_trim(s->index) };
+
+	return sc_json_get_kind(&index, "shapes", SC_JSON_ARRAY, ret_shapes);
 }
 
 const struct sc_segment_frame *sc_segment_frame(const struct sc_segment *s, size_t index)

@@ -101,7 +101,8 @@ static void put_hash(struct sc_jsonw *w, const struct sc_hash *hash)
 }
 
 int sc_segment_index_put(const struct sc_segment_info *info, const struct sc_segment_stats *stats,
-			 const struct sc_segment_frame *frames, struct sc_bytes *out)
+			 const struct sc_segment_frame *frames, struct sc_span shapes,
+			 struct sc_bytes *out)
 {
 	struct sc_jsonw w = sc_meta_begin(out, SC_SEGMENT_FORMAT, info->stream_id);
 	const struct sc_segment_tie *tie = &info->tie;
@@ -127,6 +128,8 @@ int sc_segment_index_put(const struct sc_segment_info *info, const struct sc_seg
 	sc_jsonw_end(&w);
 	sc_jsonw_raw(sc_jsonw_newline(&w), "schema", info->schema);
 	sc_segment_stats_put(sc_jsonw_newline(&w), stats, info->bytes);
+	if (shapes.len)
+		sc_jsonw_raw(sc_jsonw_newline(&w), "shapes", shapes);
 	put_checkpoint(&w, "sources", tie->checkpoint, SC_EXT_SOURCE);
 	put_checkpoint(&w, "producers", tie->checkpoint, SC_EXT_PRODUCER);
 	put_notes(&w, tie->checkpoint);

@@ -69,9 +69,9 @@ int sc_segment_stats_group(struct sc_segment_stats *stats, uint64_t first, uint6
 void sc_segment_stats_put(struct sc_jsonw *w, const struct sc_segment_stats *stats, uint64_t line_bytes);
 
 /* segment_index.c: the index as JSON */
-/* SC_E_NOMEM; out->full: over the limit. */
+/* SHAPES may be empty. SC_E_NOMEM; out->full: over the limit. */
 int sc_segment_index_put(const struct sc_segment_info *info, const struct sc_segment_stats *stats,
-			 const struct sc_segment_frame *frames, struct sc_bytes *out);
+			 const struct sc_segment_frame *frames, struct sc_span shapes, struct sc_bytes *out);
 /* All but info->file_bytes. Spans of INFO borrow TEXT and CHECKPOINT; *RET_FRAMES is malloced.
  * 0; SC_E_DATA or SC_E_CONFIG with *RET_WHAT; SC_E_NOMEM. */
 int sc_segment_index_get(struct sc_span text, struct sc_segment_info *ret_info, struct sc_bytes *checkpoint,
@@ -111,6 +111,7 @@ struct sc_segment {
 	struct sc_segment_source source;
 	struct sc_segment_info info;
 	struct sc_bytes tail;     /* index and seek table; info borrows from it */
+	struct sc_span index;     /* its JSON text */
 	struct sc_bytes checkpoint;
 	struct sc_segment_frame *frames;
 	uint64_t lines_end;       /* where the index begins: no frame reaches beyond */

@@ -13,10 +13,12 @@
 #include <zstd_errors.h>
 
 #include "base/file.h"
+#include "json/shapes.h"
 #include "log/format/segment_internal.h"
 
 #define TRIED "cannot seal"
-#define GROUP_FRAMES 4 /* share one entry of statistics */
+#define GROUP_FRAMES 4   /* share one entry of statistics */
+#define SHAPES_SHARE 100 /* the frames are at least so many times as large as the shapes */
 
 struct sc_segment_writer {
 	struct sc_segment_begin o;
@@ -24,6 +26,7 @@ struct sc_segment_writer {
 	ZSTD_CCtx *cctx;
 	XXH3_state_t *hash; /* of all lines */
 	struct sc_segment_stats *stats;
+	struct sc_shapes *shapes; /* NULL with a schema */
 	/* the frame that is being filled */
 	struct sc_bytes lines;
 	uint64_t first;
@@ -85,7 +88,8 @@ static int set_up(struct sc_segment_writer *w, struct sc_err *err)
 	w->cctx = ZSTD_createCCtx();
 	w->hash = XXH3_createState();
 	w->stats = sc_segment_stats_new(w->o.schema);
-	if (!w->cctx || !w->hash || !w->stats)
+	w->shapes = w->o.schema ? NULL : sc_shapes_new();
+	if (!w->cctx || !w->hash || !w->stats || (!w->o.schema && !w->shapes))
 		return sc_err_nomem(err, TRIED);
 	XXH3_128bits_reset(w->hash);
 	code = set_level(w->cctx, w->o.level);
@@ -132,6 +136,7 @@ void sc_segment_write_free(struct sc_segment_writer *w)
 	ZSTD_freeCCtx(w->cctx);
 	XXH3_freeState(w->hash);
 	sc_segment_stats_free(w->stats);
+	sc_shapes_free(w->shapes);
 	sc_bytes_done(&w->lines);
 	sc_bytes_done(&w->packed);
 	sc_bytes_done(&w->plain);
@@ -281,6 +286,16 @@ static int take_lines(struct sc_segment_writer *w, const char *from, const char 
 								      : 0;
 }
 
+/* For the index. The bytes up to END can be read. SC_E_NOMEM */
+static int describe_row(struct sc_segment_writer *w, uint64_t offset, struct sc_span msg,
+			const char *end)
+{
+	if (w->shapes)
+		return sc_shapes_add(w->shapes, offset,
+				     sc_span(msg.data, (size_t)(end - msg.data)));
+	return sc_segment_stats_row(w->stats, msg);
+}
+
 static int add_lines(struct sc_segment_writer *w, const struct sc_run *run, struct sc_err *err)
 {
 	const char *at = run->lines.data, *end = at + run->lines.len, *kept = at;
@@ -304,7 +319,7 @@ static int add_lines(struct sc_segment_writer *w, const struct sc_run *run, stru
 		}
 		if (rc == 0)
 			rc = note_row(w, offset, run->appended_us, err);
-		if (rc == 0 && sc_segment_stats_row(w->stats, msg) < 0)
+		if (rc == 0 && describe_row(w, offset, msg, end) < 0)
 			rc = sc_err_nomem(err, TRIED);
 		if (rc == 0 && len > SC_SEGMENT_FRAME) {
 			rc = put_frame(w, sc_span(at, len), err);
@@ -338,6 +353,23 @@ int sc_segment_write_add(struct sc_segment_writer *w, const struct sc_run *run, 
 	return 0;
 }
 
+/* Leaves space for its header. The shapes are omitted where they cost too much. */
+static int put_index(struct sc_segment_writer *w, struct sc_bytes *out)
+{
+	const struct sc_span shapes = w->shapes ? sc_shapes_finish(w->shapes) : SC_SPAN("");
+
+	if (shapes.len && shapes.len + sizeof(",\n\"shapes\":") <= w->pos / SHAPES_SHARE) {
+		int rc;
+
+		out->len = SC_INDEX_HEAD;
+		rc = sc_segment_index_put(&w->info, w->stats, w->frames, shapes, out);
+		if (rc < 0 || out->len <= SC_SEGMENT_INDEX_MAX)
+			return rc;
+	}
+	out->len = SC_INDEX_HEAD;
+	return sc_segment_index_put(&w->info, w->stats, w->frames, SC_SPAN(""), out);
+}
+
 /* Index and seek table into PACKED. */
 static int put_tail(struct sc_segment_writer *w, struct sc_err *err)
 {
@@ -348,9 +380,8 @@ static int put_tail(struct sc_segment_writer *w, struct sc_err *err)
 	sc_bytes_clear(out);
 	if (sc_bytes_reserve(out, SC_INDEX_HEAD) < 0)
 		return sc_err_nomem(err, TRIED);
-	out->len = SC_INDEX_HEAD;
-	if (sc_segment_index_put(&w->info, w->stats, w->frames, out) < 0 ||
-	    out->len > SC_SEGMENT_INDEX_MAX || sc_bytes_reserve(out, SC_SKIP_HEAD + size) < 0) {
+	if (put_index(w, out) < 0 || out->len > SC_SEGMENT_INDEX_MAX ||
+	    sc_bytes_reserve(out, SC_SKIP_HEAD + size) < 0) {
 		if (!out->full && out->len <= SC_SEGMENT_INDEX_MAX)
 			return sc_err_nomem(err, TRIED);
 		sc_err_set(err, SC_E_CONFIG, TRIED, "its index would be over %d MiB",
