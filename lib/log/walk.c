@@ -93,6 +93,9 @@ static int ensure(struct sc_walk *w, size_t need, const char **ret_data, struct 
 		*ret_data = w->buf + (w->pos - w->at);
 		return 0;
 	}
+	/* After a large block, the chunk would end inside the next one, which is then read again. */
+	if (need > w->chunk / 4)
+		want = MIN(want, need + SC_BLOCK_HEAD);
 	if (want > w->limit - w->pos)
 		want = w->limit - w->pos;
 	if (want > w->cap) {

@@ -62,11 +62,24 @@ void sc_lines_done(struct sc_lines_decoder *d)
 	*d = (struct sc_lines_decoder){ 0 };
 }
 
+/* For so few bytes, a call of memcmp costs more than the comparison. */
+static bool is_same_head(const char *a, const char *b, size_t len)
+{
+	const size_t word = sizeof(uint32_t);
+
+	if (len < word)
+		return memcmp(a, b, len) == 0;
+	for (size_t at = 0; at + word < len; at += word)
+		if (memcmp(a + at, b + at, word) != 0)
+			return false;
+	return memcmp(a + len - word, b + len - word, word) == 0;
+}
+
 /* Whether the text [AT, END) begins with the LEN bytes of HEAD, and then has DIGIT and a comma. */
 static bool begins_line(const char *at, const char *end, const char *head, size_t len, char digit)
 {
 	return (size_t)(end - at) > len + 2 && at[len] == digit && at[len + 1] == ',' &&
-	       memcmp(at, head, len) == 0;
+	       is_same_head(at, head, len);
 }
 
 struct sc_run sc_lines_consecutive(struct sc_span lines, uint64_t first, uint64_t max_rows)

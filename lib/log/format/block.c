@@ -33,8 +33,13 @@ static struct sc_hash canonical_hash(XXH128_hash_t value)
 	return hash;
 }
 
+/* The same function with AVX2. Only some builds of the library have it. */
+extern __typeof__(XXH3_128bits) XXH3_128bits_dispatch __attribute__((weak));
+
 struct sc_hash sc_hash_of(const void *data, size_t len)
 {
+	if (XXH3_128bits_dispatch)
+		return canonical_hash(XXH3_128bits_dispatch(data, len));
 	return canonical_hash(XXH3_128bits(data, len));
 }
 

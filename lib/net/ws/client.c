@@ -389,7 +389,8 @@ int sc_client_new(struct sc_loop *loop, const struct sc_client_options *options,
 		rc = sc_tls_context_new(&files, &c->tls, err);
 	if (rc < 0)
 		goto out;
-	c->in = sc_malloc(SC_CLIENT_READ_SIZE);
+	/* malloc would return 16 bytes past a page, where some AMD processors copy four times slower. */
+	c->in = aligned_alloc(4096, SC_CLIENT_READ_SIZE);
 	if (!c->in) {
 		rc = sc_err_nomem(err, "cannot set up the client");
 		goto out;

@@ -83,3 +83,16 @@ TEST(a_run_ends_at_any_other_offset_or_shape)
 	CHECK_INT(consecutive("[2,1]\n", 1), 0);
 	CHECK_SPAN(sc_lines_consecutive(SC_SPAN("[1,1]\n[2,1]\n"), 1, 1).lines, "[1,1]\n");
 }
+
+TEST(every_digit_of_an_offset_is_compared)
+{
+	for (uint64_t offset = 1; offset < UINT64_MAX / 10; offset *= 10) {
+		snprintf(text, sizeof(text), "[%llu,1]\n", (unsigned long long)offset);
+		CHECK_INT(consecutive(text, offset), 1);
+		for (char *at = text; *at != ','; at++) {
+			++*at;
+			CHECK_INT(consecutive(text, offset), 0);
+			--*at;
+		}
+	}
+}
