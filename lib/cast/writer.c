@@ -273,6 +273,7 @@ static int submit(struct sc_publisher *p, enum request_kind kind, struct sc_span
 	struct sc_writer *w = p->writer;
 	size_t slots = kind == FRAME ? frame.len / FRAME_BYTES_PER_SLOT : 0;
 	struct request *r = sc_calloc(1, sizeof(*r) + slots * sizeof(r->slots[0]));
+	size_t parse_max = kind == BLOCK ? SC_PUBLISH_BLOCK_MAX : LOOP_PARSE_MAX;
 	bool has_rows = kind == FRAME || kind == BLOCK, wakes;
 
 	if (!r)
@@ -287,7 +288,7 @@ static int submit(struct sc_publisher *p, enum request_kind kind, struct sc_span
 	r->publisher = p;
 	r->arrived_us = w->interval.length_ms ? sc_wall_us() : 0;
 	/* This overlaps the running commit. The thread reports an invalid frame, in its turn. */
-	if (has_rows && frame.len <= LOOP_PARSE_MAX)
+	if (has_rows && frame.len <= parse_max)
 		(void)sc_writer_parse(r, NULL);
 	p->outstanding++;
 	w->queued_bytes += frame.len;
@@ -362,6 +363,11 @@ bool sc_writer_next(struct sc_writer *w, struct sc_writer_reply *ret_reply)
 		return true;
 	}
 	return false;
+}
+
+uint64_t sc_writer_queued_bytes(const struct sc_writer *w)
+{
+	return w->queued_bytes;
 }
 
 void sc_writer_stats(struct sc_writer *w, struct sc_writer_stats *ret_stats)

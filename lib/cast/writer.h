@@ -72,6 +72,7 @@ struct sc_writer_reply {
 	int close_code; /* not 0: close with the text as the reason; later frames are not stored */
 };
 bool sc_writer_next(struct sc_writer *writer, struct sc_writer_reply *ret_reply);
+uint64_t sc_writer_queued_bytes(const struct sc_writer *writer); /* of frames whose replies are not taken */
 
 struct sc_writer_stats {
 	uint64_t publishers, frames, rows, commits, duplicates, refused, failed, queued_bytes;

@@ -192,6 +192,10 @@ static int add_rows(struct sc_writer *w, struct request *r, struct sc_publish *p
 	struct sc_batch_row row = { .scanned = publish->unscanned ? NULL : &publish->row };
 	int rc = 0;
 
+	if (r->kind == BLOCK && !publish->unscanned && !w->batch.schema) {
+		r->count = publish->count;
+		return sc_batch_add_lines(&w->batch, &group, publish->lines, err);
+	}
 	for (r->count = 0; rc == 0 && sc_publish_next(publish, &row.json); r->count++)
 		rc = sc_batch_add(&w->batch, r->count ? NULL : &group, &row, err);
 	return rc;

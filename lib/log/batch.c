@@ -105,6 +105,33 @@ int sc_batch_add(struct sc_batch *b, const struct sc_batch_group *group,
 	return 0;
 }
 
+int sc_batch_add_lines(struct sc_batch *b, const struct sc_batch_group *group, struct sc_span lines,
+		       struct sc_err *err)
+{
+	const char *end = lines.data + lines.len;
+
+	b->oversize = 0;
+	if (sc_bytes_reserve(&b->text, lines.len) < 0 || begin_group(b, group) < 0)
+		return sc_err_nomem(err, TRIED);
+	for (const char *at = lines.data; at < end;) {
+		const char *lf = memchr(at, '\n', (size_t)(end - at));
+		const size_t len = (size_t)(lf - at);
+		const bool is_oversize = len > b->message_max;
+
+		if (is_oversize || (b->count == b->cap && grow(b) < 0)) {
+			remove_last_group(b);
+			return is_oversize ? refuse_size(b, len, err) : sc_err_nomem(err, TRIED);
+		}
+		memcpy(b->text.data + b->text.len, at, len);
+		b->text.len += len;
+		b->lens[b->count] = (uint32_t)len;
+		b->offsets[b->count] = 0;
+		b->times_us[b->count++] = group->arrived_us;
+		at = lf + 1;
+	}
+	return 0;
+}
+
 int sc_batch_rebuild(struct sc_batch *b, struct sc_err *err)
 {
 	struct sc_batch_group *groups = b->groups;

@@ -65,6 +65,9 @@ void sc_batch_clear(struct sc_batch *batch); /* keeps the memory and the schema 
 /* ROW begins GROUP or, if that is NULL, continues the last one. A failure removes the whole group. */
 int sc_batch_add(struct sc_batch *batch, const struct sc_batch_group *group,
 		 const struct sc_batch_row *row, struct sc_err *err);
+/* Adds LINES as GROUP, to a batch without a schema. Each is valid JSON in its stored form, and a LF. */
+int sc_batch_add_lines(struct sc_batch *batch, const struct sc_batch_group *group,
+		       struct sc_span lines, struct sc_err *err);
 /* Empties the batch, then passes each group that it held to readd, which may commit and reload. */
 int sc_batch_rebuild(struct sc_batch *batch, struct sc_err *err);
 /* Adopts the log's current schema and limit. 1: either has changed. A new schema rebuilds the batch. */

@@ -6,7 +6,8 @@
 #include "cast/server/app.h"
 
 #define PUMP_BYTES (4u << 20) /* taken into the ring before the sockets get their turn */
-#define STARVED_MS 100        /* without descriptors: then it tries again */
+#define BULK_BYTES (64u << 10)
+#define STARVED_MS 100 /* without descriptors: then it tries again */
 
 void sc_app_fail(struct sc_app *app, const struct sc_err *err)
 {
@@ -46,8 +47,12 @@ static void on_change(void *arg)
 {
 	struct sc_host *host = arg;
 
-	if (!host->app->service.closing && !host->failure.code)
-		pump(host);
+	if (host->app->service.closing || host->failure.code)
+		return;
+	/* Publishers can then prepare their next rows while a large commit is framed. */
+	if (host->writer && sc_writer_queued_bytes(host->writer) >= BULK_BYTES)
+		sc_publish_replies(host);
+	pump(host);
 }
 
 static void on_timer(void *arg)

@@ -3,6 +3,7 @@
 #include "base/endian.h"
 #include "base/jsonw.h"
 #include "cast/wire/refusal.h"
+#include "json/compact.h"
 
 static const char tried[] = "cannot take a frame";
 
@@ -181,7 +182,7 @@ int sc_publish_parse_block(struct sc_span message, bool producer, bool scan,
 			   struct sc_publish *ret_publish, struct sc_err *err)
 {
 	struct sc_publish p = { .unscanned = !scan };
-	struct sc_span body;
+	struct sc_span body, rest;
 	int kind = sc_envelope_open(message, &body, err);
 
 	if (kind < 0)
@@ -195,7 +196,9 @@ int sc_publish_parse_block(struct sc_span message, bool producer, bool scan,
 	p.seq = sc_get_le64(body.data);
 	p.last = sc_get_le64(body.data + 8);
 	p.lines = sc_span_skip(message, SC_PUBLISH_BLOCK_HEAD);
-	for (struct sc_span rest = p.lines; rest.len; p.count++) {
+	rest = p.lines;
+	p.count = scan ? sc_json_skip_compact_lines(&rest) : 0;
+	for (; rest.len; p.count++) {
 		struct sc_span line = sc_span_split(&rest, '\n');
 
 		p.unscanned = p.unscanned || !is_stored_form(line);

@@ -141,3 +141,25 @@ TEST(the_limit_applies_to_the_stored_form_and_can_be_raised)
 	CHECK_OK(add(1, row), &err);
 	end();
 }
+
+TEST(lines_are_added_whole_or_not_at_all)
+{
+	const struct sc_batch_group group = { .number = 1 };
+	struct sc_log_commit done;
+
+	log_new_with(&(struct sc_log_settings){ .message_max = 30 });
+	writer = open_log(SC_LOG_APPEND);
+	admin = NULL;
+	sc_batch_init(&batch, 1000, NULL, NULL);
+	CHECK_INT(sc_batch_reload(&batch, writer, &err), 1);
+	CHECK_OK(sc_batch_add_lines(&batch, &group, SC_SPAN("1\n{}\n"), &err), &err);
+	CHECK_INT(sc_batch_add_lines(&batch, &group,
+				     SC_SPAN("2\n1234567890123456789012345678901\n"), &err),
+		  SC_E_DATA);
+	CHECK_INT(batch.oversize, 31);
+	CHECK_OK(sc_batch_add_lines(&batch, &group, SC_SPAN("[3]\n"), &err), &err);
+	CHECK_INT(batch.group_count, 2);
+	CHECK_OK(commit(&done), &err);
+	CHECK_SPAN(done.lines, "[1,1]\n[2,{}]\n[3,[3]]\n");
+	end();
+}
