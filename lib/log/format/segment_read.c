@@ -10,6 +10,7 @@
 
 #include "base/file.h"
 #include "base/search.h"
+#include "log/format/ahead.h"
 #include "log/format/segment_internal.h"
 
 #define TRIED "cannot read segment"
@@ -37,11 +38,21 @@ const struct sc_segment_frame *sc_segment_frame_of(const struct sc_segment *s, u
 	return index < s->info.frames ? &s->frames[index] : NULL;
 }
 
+/* The position after the last frame that the reader of F is known to want. */
+static uint64_t wanted_end(const struct sc_segment *s, const struct sc_segment_frame *f)
+{
+	const uint64_t end = s->ahead ? s->ahead->end : 0;
+	const struct sc_segment_frame *last = end > f->first ? sc_segment_frame_of(s, end - 1)
+							     : NULL;
+
+	return last ? last->at + last->packed + last->table : s->lines_end;
+}
+
 /* The frame and its table as they lie in the file. */
 static int read_raw(struct sc_segment *s, const struct sc_segment_frame *f, const char **ret_data,
 		    struct sc_err *err)
 {
-	uint64_t left = s->lines_end - f->at;
+	uint64_t left = wanted_end(s, f) - f->at;
 	size_t need = (size_t)f->packed + f->table, want = need;
 	int rc;
 
