@@ -263,6 +263,8 @@ int sc_sql_json_load(struct sc_sql_file *f, const char *query, struct sc_err *er
 		rc = choose_columns(&r, row, query, err);
 	if (rc == 0 && r.row)
 		sc_sql_pitfalls_of_file(f->view, f->location, r.row->children, true);
+	else if (rc == 0 && row && row->type == SC_COL_STRUCT)
+		sc_sql_pitfalls_of_messages(f->view, f->location, row->children);
 	if (rc == 0)
 		rc = sc_sql_file_columns(f, r.row ? r.row->children : NULL,
 					 r.shape | (r.msg ? 1u << SC_FILE_MSG : 0), err);

@@ -28,6 +28,7 @@ follow_advice() {
 	done | add
 	for text in "msg->>'q'" "msg->>'n'" "msg->'changes'->0->>2" "json_extract_string(msg, '\$.changes[0][2]')"; do
 		follow_advice "$text" t
+		follow_advice "$text" rows
 	done
 	follow_advice q --infer t
 	mkdir archive
