@@ -111,7 +111,11 @@ static void warn_about_name(struct sc_sql *sql, const char *label)
 			sql->warned = true;
 			sc_err_set(&warning, SC_E_CONFIG, "renamed columns",
 				   "the result has '%s' for the key '%s'", name, key);
-			sc_err_next(&warning, "DESCRIBE shows all names");
+			sc_err_next(&warning,
+				    "the number can change with the selected rows, so for a fixed "
+				    "name select \"%s\" AS name; "
+				    "DESCRIBE shows all names",
+				    key);
 			sc_sql_warn(sql, &warning);
 		}
 }
