@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 
 #include "base/sys.h"
+#include "table/extents.h"
 #include "table/stats_internal.h"
 
 #define WRITE "cannot write"
@@ -421,6 +422,8 @@ int sc_parquet_write(struct sc_parquet *p, const struct sc_parquet_job *job,
 
 	if (rc == 0 && job->sort.ids[0] && !file->sort.ids[0])
 		rc = sort_in_slices(p, job, file, err);
+	if (rc == 0)
+		rc = sc_extents_add(p->db, job->path, p->source->columns, job->from, err);
 	if (rc == 0)
 		rc = read_back(p, job->path, file, err);
 	if (rc < 0)
