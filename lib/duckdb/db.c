@@ -254,6 +254,17 @@ int sc_db_run_text(struct sc_db *db, struct sc_db_text *sql, const char *tried,
 	return rc;
 }
 
+duckdb_prepared_statement sc_db_prepare_text(duckdb_connection connection, struct sc_db_text *sql)
+{
+	duckdb_prepared_statement statement = NULL;
+
+	if (!sql->failed && sc_bytes_str(&sql->bytes) &&
+	    sc_duckdb.prepare(connection, sql->bytes.data, &statement))
+		sc_duckdb.destroy_prepare(&statement);
+	sc_bytes_done(&sql->bytes);
+	return statement;
+}
+
 int sc_db_stream_text(struct sc_db *db, struct sc_db_text *sql, const char *tried,
 		      int (*each)(void *arg, duckdb_data_chunk chunk), void *arg,
 		      struct sc_err *err)

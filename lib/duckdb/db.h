@@ -65,7 +65,9 @@ void sc_db_put_dictionary_limit(struct sc_db_text *sql, size_t values);
 /* As sc_db_run; releases SQL. */
 int sc_db_run_text(struct sc_db *db, struct sc_db_text *sql, const char *tried,
 		   duckdb_result *ret_result, struct sc_err *err);
-/* The same for one query, whose result EACH receives without its being held. EACH returns 0 or SC_E_NOMEM. */
+/* Binds SQL, and releases it. NULL if it is not valid; otherwise the caller destroys the result. */
+duckdb_prepared_statement sc_db_prepare_text(duckdb_connection connection, struct sc_db_text *sql);
+/* As sc_db_run_text for one query, whose result EACH receives without its being held. EACH returns 0 or SC_E_NOMEM. */
 int sc_db_stream_text(struct sc_db *db, struct sc_db_text *sql, const char *tried,
 		      int (*each)(void *arg, duckdb_data_chunk chunk), void *arg, struct sc_err *err);
 

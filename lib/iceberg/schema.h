@@ -36,6 +36,7 @@ struct sc_iceberg_field {
 	size_t child_count;
 	uint8_t precision, scale;       /* of a decimal */
 	const struct sc_column *source; /* for the caller: the log's newest column in it, or NULL */
+	bool partial;                   /* for the caller: a struct with only some of its members */
 };
 
 /* Writes FIELDS as the "fields" array of a schema. Returns the highest id in the tree. */

@@ -26,6 +26,7 @@
 #define TRIED "cannot use"
 #define SUFFIX ".sc-cache"
 #define PARTIAL_SUFFIX ".part" SUFFIX
+#define SPARSE_SUFFIX ".fields" SUFFIX
 #define REQUEST_BYTES (8U << 20)
 #define READ_BYTES (256U << 10)
 #define VERIFIED "sc-verified"
@@ -70,23 +71,34 @@ bool sc_sql_cache_path(const struct sc_sql_cache *cache, const struct sc_sql_cac
 	return locate(cache, object->key, SUFFIX, ret_path);
 }
 
-int sc_sql_cache_find(const struct sc_sql_cache *cache, const struct sc_sql_cache_object *object)
+bool sc_sql_cache_sparse_path(const struct sc_sql_cache *cache,
+			      const struct sc_sql_cache_object *object, char ret_path[PATH_MAX])
 {
-	char path[PATH_MAX];
-	struct stat st;
-	int fd;
+	return locate(cache, object->key, SPARSE_SUFFIX, ret_path);
+}
 
-	if (!cache->max_bytes || !locate(cache, object->key, SUFFIX, path))
-		return -1;
-	fd = open(path, O_RDONLY | O_CLOEXEC);
+static int open_entry(const char *path, int mode, uint64_t size)
+{
+	int fd = open(path, mode | O_CLOEXEC);
+	struct stat st;
+
 	if (fd < 0)
 		return -1;
-	if (flock(fd, LOCK_SH) < 0 || fstat(fd, &st) < 0 || (uint64_t)st.st_size != object->size)
+	if (flock(fd, LOCK_SH) < 0 || fstat(fd, &st) < 0 || (uint64_t)st.st_size != size)
 		sc_close(&fd);
 	else
 		futimens(fd, (struct timespec[]){ { .tv_nsec = UTIME_NOW },
 						  { .tv_nsec = UTIME_OMIT } });
 	return fd;
+}
+
+int sc_sql_cache_find(const struct sc_sql_cache *cache, const struct sc_sql_cache_object *object)
+{
+	char path[PATH_MAX];
+
+	if (!cache->max_bytes || !locate(cache, object->key, SUFFIX, path))
+		return -1;
+	return open_entry(path, O_RDONLY, object->size);
 }
 
 void sc_sql_cache_remove(const struct sc_sql_cache *cache, const struct sc_sql_cache_object *object)
@@ -174,6 +186,23 @@ static int reserve(const struct sc_sql_cache *cache, const char *path, uint64_t 
 	}
 	closedir(dir);
 	return rc;
+}
+
+int sc_sql_cache_open_sparse(const struct sc_sql_cache *cache,
+			     const struct sc_sql_cache_object *object)
+{
+	char path[PATH_MAX];
+	struct sc_err ignored;
+	int fd;
+
+	if (object->size > cache->max_bytes || !sc_sql_cache_sparse_path(cache, object, path))
+		return -1;
+	fd = open_entry(path, O_RDWR, object->size);
+	if (fd < 0 && reserve(cache, path, object->size, &fd, &ignored) < 0 && fd >= 0) {
+		sc_sys_unlink(path);
+		sc_close(&fd);
+	}
+	return fd;
 }
 
 static int check_sum(const struct sc_sql_cache *cache, const struct sc_sql_cache_object *object,

@@ -48,4 +48,9 @@ int sc_sql_cache_verify(const struct sc_sql_cache *cache, const struct sc_sql_ca
 			struct sc_err *err);
 void sc_sql_cache_remove(const struct sc_sql_cache *cache, const struct sc_sql_cache_object *object);
 
+/* For sql/sparse.h: a writable file with the size of OBJECT, which counts in full; or -1. */
+int sc_sql_cache_open_sparse(const struct sc_sql_cache *cache, const struct sc_sql_cache_object *object);
+bool sc_sql_cache_sparse_path(const struct sc_sql_cache *cache, const struct sc_sql_cache_object *object,
+			      char ret_path[PATH_MAX]);
+
 #endif

@@ -28,6 +28,7 @@ struct sc_sql_key {
 struct sc_sql_column {
 	char *name, *key; /* owned */
 	size_t view;
+	int field_id; /* 0 in a file */
 	bool is_member;
 	bool ambiguous;
 };
@@ -65,6 +66,14 @@ bool sc_sql_keys_is_new_string(const struct sc_edit *e, size_t at);
 /* keys_view.c */
 void sc_sql_keys_read_views(struct sc_edit *e);
 void sc_sql_keys_rename_views(struct sc_edit *e);
+/* Whether the name of the view itself is such a key. */
+bool sc_sql_keys_renames_view(const struct sc_sql_view *view);
+/* The name that a column or member of a log has in rewritten statements. */
+const char *sc_sql_keys_field_name(const struct sc_sql_view *view, const struct sc_iceberg_field *field,
+				   char buffer[SC_SQL_INTERNAL_SIZE]);
+/* Appends VALUE, which is all of FIELD, with such names for its members. */
+void sc_sql_keys_put_field(const struct sc_sql_view *view, const struct sc_iceberg_field *field,
+			   const char *value, struct sc_db_text *text);
 /* Renames the columns of the files that the statement itself reads. */
 void sc_sql_keys_rename_files(struct sc_edit *e);
 /* Gives the file of a COPY statement the names that the user knows. */

@@ -224,6 +224,7 @@ static void add_row(struct sc_edit *e, size_t view, struct row row,
 			.name = sc_span_dup(sc_span_str(name)),
 			.key = sc_span_dup(key),
 			.view = view,
+			.field_id = fields ? fields[i].id : 0,
 			.is_member = is_member,
 			.ambiguous = is_guess,
 		};
@@ -360,13 +361,68 @@ static void put_column_list(struct row row, struct sc_db_text *text)
 	sc_db_putf(text, ")");
 }
 
-/* The view moves to another name, and a new one over it has its place. */
-static void rename_view(struct sc_edit *e, struct sc_sql_view *view, struct renamer *r)
+/* NULL if the views keep their names. */
+static const struct sc_sql_column *find_renamed(const struct sc_sql_view *view,
+						const struct sc_iceberg_field *field)
+{
+	const struct sc_sql_keys *keys = view->sql->keys;
+
+	for (size_t i = 0; keys->internal && i < keys->column_count; i++)
+		if (keys->columns[i].field_id == field->id &&
+		    &view->sql->views[keys->columns[i].view] == view)
+			return &keys->columns[i];
+	return NULL;
+}
+
+const char *sc_sql_keys_field_name(const struct sc_sql_view *view,
+				   const struct sc_iceberg_field *field,
+				   char buffer[SC_SQL_INTERNAL_SIZE])
+{
+	const struct sc_sql_column *column = find_renamed(view, field);
+
+	if (!column)
+		return field->name;
+	return new_name(&(struct renamer){ .sql = view->sql }, column->key, column->name, buffer);
+}
+
+void sc_sql_keys_put_field(const struct sc_sql_view *view, const struct sc_iceberg_field *field,
+			   const char *value, struct sc_db_text *text)
+{
+	const struct sc_sql_column *column = find_renamed(view, field);
+	duckdb_logical_type type;
+
+	if (!column) {
+		sc_db_putf(text, "%s", value);
+		return;
+	}
+	type = sc_rows_type(&view->rows, field);
+	if (type)
+		put_value(&(struct renamer){ view->sql, VIEW, column + 1 }, value, type, text);
+	else
+		text->failed = true;
+	sc_duckdb.destroy_logical_type(&type);
+}
+
+static const struct sc_sql_key *key_of_view(const struct sc_sql_view *view)
 {
 	struct sc_sql_token name = { .kind = SC_SQL_NAME,
 				     .end = strchr(view->name, 0),
 				     .inner = sc_span_str(view->name) };
-	const struct sc_sql_key *key = sc_sql_keys_find(e->sql->keys, name);
+
+	return sc_sql_keys_find(view->sql->keys, name);
+}
+
+bool sc_sql_keys_renames_view(const struct sc_sql_view *view)
+{
+	const struct sc_sql_key *key = key_of_view(view);
+
+	return key && key->renaming != SC_KEY_UNCHANGED;
+}
+
+/* The view moves to another name, and a new one over it has its place. */
+static void rename_view(struct sc_edit *e, struct sc_sql_view *view, struct renamer *r)
+{
+	const struct sc_sql_key *key = key_of_view(view);
 	struct sc_db_text text = SC_DB_TEXT;
 	struct row row = read_view(e, view);
 	char buffer[SC_SQL_INTERNAL_SIZE];

@@ -160,8 +160,10 @@ static int add_file(struct sc_sql_view *view, const struct origin *origin,
 		.whole = from == file->first && end == file->last + 1,
 		.dense = file->rows == file->last - file->first + 1,
 		/* A file that was copied from the local table can be older than its schema. */
-		.narrow = file->differs || (origin->archive && view->columns->version_count > 1),
+		.may_lack_fields = file->differs ||
+				   (origin->archive && view->columns->version_count > 1),
 		.retyped = file->retyped_nulls,
+		.file_first = file->first,
 		.file_rows = file->rows,
 		.fd = -1,
 		.file = { .store = origin->store,
@@ -404,6 +406,24 @@ bool sc_sql_parts_download(struct sc_sql_view *view, struct sc_sql_part *part)
 	return part->fd >= 0;
 }
 
+int sc_sql_parts_download_fields(struct sc_sql_view *view, struct sc_sql_part *part,
+				 struct sc_sparse_fields fields)
+{
+	struct download download = { .sql = view->sql, .total = part->file.size };
+	struct sc_sql_cache cache = cache_of(view);
+	int fd = -1;
+
+	cache.progress = on_download;
+	cache.arg = &download;
+	pthread_mutex_lock(&view->sql->download);
+	if (part->wanted && !part->retyped && !view->cache_failed)
+		fd = sc_sparse_open(&cache, &part->file, part->file_first, fields);
+	part->read_sparsely |= fd >= 0;
+	sc_sql_show_download(view->sql, 0, 0);
+	pthread_mutex_unlock(&view->sql->download);
+	return fd;
+}
+
 static int mark_listed(void *arg, const struct sc_store_item *item, struct sc_err *err)
 {
 	struct sc_sql_view *view = arg;
@@ -444,6 +464,11 @@ void sc_sql_parts_put_paths(const struct sc_sql_view *view, struct sc_db_text *t
 			continue;
 		sc_db_put_string(text, path);
 		sc_db_putf(text, ",");
+		if (view->parts[i].wanted &&
+		    sc_sql_cache_sparse_path(&cache, &view->parts[i].file, path)) {
+			sc_db_put_string(text, path);
+			sc_db_putf(text, ",");
+		}
 	}
 }
 

@@ -300,7 +300,7 @@ void sc_sql_region_put_placeholder(const struct sc_sql_view *view,
 		b.lower = fminl(b.lower, last->min_us);
 		b.upper = fmaxl(b.upper, last->max_us);
 	}
-	sc_db_putf(text, " UNION ALL BY NAME SELECT * REPLACE (");
+	sc_db_putf(text, "SELECT * REPLACE (");
 	put_number(text, &fields[0],
 		   (struct bounds){ .lower = region->from, .upper = last->end - 1 });
 	put_number(text, &fields[1], b);

@@ -10,9 +10,10 @@
 #include <stdlib.h>
 
 #include "base/sys.h"
-#include "sql/sql_internal.h"
+#include "sql/narrow.h"
 #include "table/parquet.h"
 
+#define READ_FILE "read_parquet('" SC_SQL_FD_DIR "%d', hive_partitioning = false"
 #define GROUPS_MAX 6       /* that one group is divided into */
 #define NEW_GROUPS_MAX 128 /* in one round, since each costs about a millisecond in every plan */
 #define SPLIT_FILES_MAX 2  /* a short range of time can touch two */
@@ -26,6 +27,8 @@ struct scan {
 	uint64_t start, rows; /* of the current query: its first offset, and the rows passed on */
 	bool from_segments;
 	struct sc_db_text columns;
+	struct sc_sparse_fields fields; /* the same, and the offset */
+	int sparse_fd;                  /* of the current query, or -1 */
 	bool counting;
 	duckdb_connection connection;
 	duckdb_result result;
@@ -50,6 +53,8 @@ static void free_scan(void *arg)
 	sc_duckdb.destroy_result(&s->result);
 	sc_duckdb.disconnect(&s->connection);
 	sc_bytes_done(&s->columns.bytes);
+	sc_sparse_close(&s->sparse_fd);
+	free(s->fields.items);
 	free(s);
 }
 
@@ -75,16 +80,26 @@ static void init_scan(duckdb_init_info info)
 			    .next = call->from,
 			    .end = call->end,
 			    .columns = SC_DB_TEXT,
+			    .sparse_fd = -1,
 			    .counting = true };
 	sc_duckdb.init_set_init_data(info, s, free_scan);
+	s->fields.items = sc_calloc(sc_duckdb.init_get_column_count(info) + 1,
+				    sizeof(*s->fields.items));
+	if (!s->fields.items) {
+		sc_duckdb.init_set_error(info, "out of memory");
+		return;
+	}
+	s->fields.items[s->fields.count++] = view->columns->fields[0];
 	for (idx_t i = 0; i < sc_duckdb.init_get_column_count(info); i++) {
 		idx_t at = sc_duckdb.init_get_column_index(info, i) - 1;
 
 		s->counting &= at >= view->columns->count;
-		if (at < view->columns->count)
+		if (at < view->columns->count) {
+			s->fields.items[s->fields.count++] = view->columns->fields[at];
 			sc_db_put_name(&s->columns, view->columns->fields[at].name);
-		else
+		} else {
 			sc_db_putf(&s->columns, "''");
+		}
 		sc_db_putf(&s->columns, ",");
 	}
 	if (!sc_bytes_str(&s->columns.bytes) || s->columns.failed ||
@@ -96,16 +111,35 @@ static void init_scan(duckdb_init_info info)
 
 static void put_file(const struct scan *s, struct sc_db_text *text)
 {
-	sc_db_putf(text, "read_parquet('" SC_SQL_FD_DIR "%d', hive_partitioning = false",
-		   s->part->fd);
+	int fd = s->sparse_fd >= 0 ? s->sparse_fd : s->part->fd;
+	duckdb_prepared_statement file = NULL;
+
+	if (sc_narrow_omits_members(s->view)) {
+		struct sc_db_text scan = SC_DB_TEXT;
+
+		sc_db_putf(&scan, "FROM " READ_FILE ")", fd);
+		file = sc_db_prepare_text(s->connection, &scan);
+	}
+	sc_sql_view_put_select(s->view, file, text);
+	sc_duckdb.destroy_prepare(&file);
+	sc_db_putf(text, READ_FILE, fd);
 	if (s->part->retyped) {
 		sc_db_putf(text, ", ");
 		sc_parquet_put_schema(text, s->view->columns);
 	}
-	sc_db_putf(text, ") WHERE " SC_COLUMNS_OFFSET " BETWEEN %" PRIu64 " AND %" PRIu64, s->start,
-		   s->next - 1);
-	if (s->rows)
-		sc_db_putf(text, " ORDER BY " SC_COLUMNS_OFFSET " OFFSET %" PRIu64, s->rows);
+	sc_db_putf(text,
+		   ") " SC_NARROW_SOURCE " WHERE " SC_COLUMNS_OFFSET " BETWEEN %" PRIu64
+		   " AND %" PRIu64,
+		   s->start, s->next - 1);
+	if (s->rows) /* the offset is the first column */
+		sc_db_putf(text, " ORDER BY 1 OFFSET %" PRIu64, s->rows);
+}
+
+/* Downloads the scan's fields of the current file, or else all of it. */
+static bool download(struct scan *s)
+{
+	s->sparse_fd = sc_sql_parts_download_fields(s->view, s->part, s->fields);
+	return s->sparse_fd >= 0 || sc_sql_parts_download(s->view, s->part);
 }
 
 /* Chooses the next range, and appends its source. */
@@ -124,7 +158,7 @@ static void put_source(struct scan *s, struct sc_db_text *text)
 	if (s->counting &&
 	    (part->dense || (part->whole && s->next - from == part->end - part->from)) &&
 	    sc_sql_parts_exists(s->view, part)) {
-		sc_db_putf(text, "system.range(%" PRIu64 ")",
+		sc_db_putf(text, "FROM system.range(%" PRIu64 ")",
 			   part->dense ? s->next - from : part->file_rows);
 		return;
 	}
@@ -132,12 +166,12 @@ static void put_source(struct scan *s, struct sc_db_text *text)
 		s->next = s->end;
 	else if (from == s->from && s->next - from > share)
 		s->next = from + (share < HEAD_OFFSETS ? share + 1 : HEAD_OFFSETS);
-	else if (s->next - from >= share && sc_sql_parts_download(s->view, part)) {
+	else if (s->next - from >= share && download(s)) {
 		put_file(s, text);
 		return;
 	}
 	s->from_segments = true;
-	sc_db_putf(text, "%s(%" PRIu64 ", %" PRIu64 ")", s->view->function, from, s->next);
+	sc_sql_view_put_call(s->view, text, "", from, s->next);
 }
 
 /* Whether the file can replace segments that have failed, for example in an offline storage class. */
@@ -147,6 +181,9 @@ static bool can_resume(struct scan *s)
 	struct sc_err why;
 	int rc;
 
+	/* DuckDB may have read more than it was asked for. A hole is no valid page. */
+	if (s->sparse_fd >= 0)
+		return !s->rows && sc_sql_parts_download(s->view, s->part);
 	if (!s->from_segments)
 		return false;
 	s->from_segments = false;
@@ -173,13 +210,20 @@ static bool start_query(struct scan *s, bool resume, duckdb_function_info info)
 	const char *error = NULL;
 
 	sc_duckdb.destroy_result(&s->result);
-	sc_db_putf(&text, "SELECT %s FROM (FROM %s(0, 0) WHERE false UNION ALL BY NAME FROM ",
-		   s->columns.bytes.data, s->view->function);
+	sc_sparse_close(&s->sparse_fd);
+	sc_db_putf(&text, "SELECT %s FROM (SELECT ", s->columns.bytes.data);
+	if (sc_narrow_omits_members(s->view))
+		sc_narrow_put_nested(s->view, false, &text);
+	else
+		sc_db_putf(&text, "* ");
+	sc_db_putf(&text, "FROM (");
+	sc_sql_view_put_call(s->view, &text, "", 0, 0);
+	sc_db_putf(&text, " WHERE false UNION ALL BY NAME ");
 	if (resume)
 		put_file(s, &text);
 	else
 		put_source(s, &text);
-	sc_db_putf(&text, ")");
+	sc_db_putf(&text, ") " SC_NARROW_SOURCE ")");
 	if (text.failed || !sc_bytes_str(&text.bytes))
 		error = "out of memory";
 	else if (sc_duckdb.prepare(s->connection, text.bytes.data, &statement))

@@ -5,6 +5,7 @@
 
 #include "base/sys.h"
 #include "sql/keys.h"
+#include "sql/narrow.h"
 #include "sql/pitfalls.h"
 
 #define MESSAGE_MAX (16U << 20)
@@ -111,9 +112,44 @@ static int prune(struct sc_sql *sql, const char *text, duckdb_prepared_statement
 	return rc;
 }
 
+/* Runs *STATEMENT after sc_narrow_begin. Returns 1 if it must run again with the full views. */
+static int execute_narrowed(struct sc_sql *sql, const char *text,
+			    duckdb_prepared_statement *statement, struct sc_err *err)
+{
+	int rc = prune(sql, text, statement, err), ended;
+	bool may_be_view;
+
+	if (rc == 0)
+		rc = execute(sql, *statement, err);
+	sc_duckdb.destroy_prepare(statement);
+	ended = sc_narrow_end(sql, rc < 0 ? NULL : err);
+	/* Another plan may apply a cast to rows that the full view's would have rejected first. */
+	may_be_view = rc < 0 && sql->message.len && !sql->printed &&
+		      (rc != SC_E_NOMEM || sql->spilling);
+	if (may_be_view && ended == 0)
+		return 1;
+	return rc < 0 ? rc : ended;
+}
+
+/* Returns as execute_narrowed does. */
+static int plan_and_execute(struct sc_sql *sql, const char *text, bool may_narrow,
+			    duckdb_prepared_statement *statement, struct sc_err *err)
+{
+	duckdb_statement_type type = sc_duckdb.prepared_statement_type(*statement);
+	int rc = 0;
+
+	if (text && may_narrow && !sql->has_own_state && sc_narrow_begin(sql, text))
+		return execute_narrowed(sql, text, statement, err);
+	if (type != DUCKDB_STATEMENT_TYPE_SELECT && type != DUCKDB_STATEMENT_TYPE_SET)
+		sql->has_own_state = true;
+	if (text && sql->remote)
+		rc = prune(sql, text, statement, err);
+	return rc < 0 ? rc : execute(sql, *statement, err);
+}
+
 /* TEXT is that of the statement alone, or NULL. */
 static int run_statement(struct sc_sql *sql, duckdb_extracted_statements statements, int index,
-			 const char *text, struct sc_err *err)
+			 const char *text, bool may_narrow, struct sc_err *err)
 {
 	duckdb_prepared_statement statement = NULL;
 	int rc = sc_sql_cancelled(sql, err);
@@ -126,10 +162,8 @@ static int run_statement(struct sc_sql *sql, duckdb_extracted_statements stateme
 	if (rc == 0 && sc_duckdb.prepare_extracted_statement(sc_db_connection(sql->db), statements,
 							     (idx_t)index, &statement))
 		rc = sc_sql_fail(sql, sc_duckdb.prepare_error(statement), err);
-	else if (rc == 0 && text && sql->remote)
-		rc = prune(sql, text, &statement, err);
-	if (rc == 0)
-		rc = execute(sql, statement, err);
+	else if (rc == 0)
+		rc = plan_and_execute(sql, text, may_narrow, &statement, err);
 	sc_duckdb.destroy_prepare(&statement);
 	return sc_sql_pipes_check(sql, rc, err);
 }
@@ -183,16 +217,21 @@ static int run_statements(struct sc_sql *sql, const char *query, struct sc_err *
 	duckdb_extracted_statements statements = NULL;
 	int count = parse(sql, query, &statements, err), rc = count;
 	const char *text = count == 1 ? query : NULL;
+	bool may_narrow = true;
 
 	for (int i = 0; rc >= 0 && i < count;) {
-		rc = run_statement(sql, statements, i, text, err);
+		rc = run_statement(sql, statements, i, text, may_narrow, err);
 		if (rc == 0) {
 			if (atomic_exchange(&sql->printed, false))
 				sql->printed_earlier = true;
 			i++;
 			continue;
 		}
-		if (rc == SC_E_STALE && text && !sql->printed) { /* a placeholder was reached */
+		if (rc == 1) {
+			may_narrow = false;
+			rc = 0;
+		} else if (rc == SC_E_STALE && text &&
+			   !sql->printed) { /* a placeholder was reached */
 			text = NULL;
 			rc = 0;
 		} else {

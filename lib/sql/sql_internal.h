@@ -7,7 +7,7 @@
 
 #include "cli/progress.h"
 #include "duckdb/db.h"
-#include "sql/cache.h"
+#include "sql/sparse.h"
 #include "sql/sql.h"
 #include "table/rows.h"
 
@@ -33,9 +33,11 @@ struct sc_sql_part {
 	bool wanted; /* a scan may download it */
 	bool listed; /* see sc_sql_parts_exists */
 	bool dense;  /* every offset has a row */
-	bool narrow; /* the file may lack some of the view's columns or members */
+	bool may_lack_fields; /* of the view: columns or members */
 	bool retyped; /* some fields are null in the file, and have another type there */
-	uint64_t file_rows;
+	bool read_sparsely; /* a scan has used a sparse copy */
+	uint64_t shape; /* see sc_narrow_shape; 0 until it is needed */
+	uint64_t file_first, file_rows;
 	int fd;
 	struct sc_sql_cache_object file; /* the key is owned */
 };
@@ -67,6 +69,8 @@ struct sc_sql_view {
 	int file_fd; /* above 0 for a file or pipe, whose view has none of the following */
 	struct sc_history *history;
 	struct sc_columns *columns;
+	struct sc_narrow *narrow; /* while it is reduced for one statement, or NULL */
+	struct sc_narrow *retired; /* those of earlier statements, whose scans DuckDB may free late */
 	struct sc_store *log_store;
 	uint64_t from, end;
 	struct sc_sql_part *parts; /* in order, without overlap */
@@ -91,6 +95,7 @@ struct sc_sql {
 	struct sc_bytes labels;     /* pairs: the user's words, and ours in the current statement */
 	const char *statement;      /* where the current one begins in the script */
 	bool large_rows;            /* in some Parquet file */
+	bool has_own_state;         /* the script may have defined names or begun a transaction */
 	bool spilling;              /* DuckDB has been told to spill from the start */
 
 	/* pitfalls.c, while the views are opened */
@@ -189,6 +194,8 @@ int sc_sql_parts_find(struct sc_sql_view *view, struct sc_err *err);
 int sc_sql_parts_hold(struct sc_sql_view *view, struct sc_err *err);
 void sc_sql_parts_done(struct sc_sql_view *view);
 bool sc_sql_parts_download(struct sc_sql_view *view, struct sc_sql_part *part); /* any thread */
+/* As sc_sparse_open. Any thread. */
+int sc_sql_parts_download_fields(struct sc_sql_view *view, struct sc_sql_part *part, struct sc_sparse_fields fields);
 /* Whether the remote file is there, with its recorded size. Any thread. */
 bool sc_sql_parts_exists(struct sc_sql_view *view, const struct sc_sql_part *part);
 void sc_sql_parts_put_paths(const struct sc_sql_view *view, struct sc_db_text *text);
@@ -228,6 +235,13 @@ int sc_sql_remote_plan(struct sc_sql *sql, const char *statement, struct sc_err 
 /* view.c: opening fixes the range of input INDEX. */
 int sc_sql_view_open(struct sc_sql *sql, size_t index, struct sc_err *err);
 int sc_sql_view_define(struct sc_sql_view *view, struct sc_err *err);
+int sc_sql_view_create(struct sc_sql_view *view, struct sc_err *err); /* only the SQL of that */
+/* Appends the start of a branch of its UNION, up to FROM. A source with the alias SC_NARROW_SOURCE follows. */
+void sc_sql_view_put_select(const struct sc_sql_view *view, duckdb_prepared_statement files,
+			    struct sc_db_text *text);
+/* Appends a whole branch, which calls the table function with that SUFFIX. */
+void sc_sql_view_put_call(const struct sc_sql_view *view, struct sc_db_text *text, const char *suffix,
+			  uint64_t from, uint64_t end);
 int sc_sql_view_update(struct sc_sql_view *view, struct sc_err *err); /* after its regions change */
 void sc_sql_view_close(struct sc_sql_view *view); /* after the database is closed */
 

@@ -1,15 +1,17 @@
 /* view.c: one input as a view: its Parquet files, and the table function for all other rows. */
 #include <inttypes.h>
 #include <stdio.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "archive/archive_url.h"
 #include "log/directory.h"
-#include "sql/sql_internal.h"
+#include "sql/narrow.h"
 #include "sql/token.h"
 #include "table/chunk.h"
 #include "table/parquet.h"
 
+#define UNION " UNION ALL BY NAME "
 #define ATTEMPTS 8
 #define SLICE_OFFSETS 500000 /* a scan uses one thread, so longer ranges are divided */
 #define SLICES_MAX 8
@@ -127,7 +129,7 @@ static void report(const struct sc_sql_view *view, uint64_t offsets)
 	size_t files = 0;
 
 	for (size_t i = 0; i < view->part_count; i++)
-		files += view->parts[i].fd >= 0;
+		files += view->parts[i].fd >= 0 || view->parts[i].read_sparsely;
 	snprintf(text, sizeof(text),
 		 "view '%s': %zu Parquet files, %" PRIu64 " offsets from segments and journals",
 		 view->name, files, offsets);
@@ -144,20 +146,44 @@ void sc_sql_view_close(struct sc_sql_view *view)
 	sc_columns_free(view->file_columns);
 	sc_schema_free(view->file_schema);
 	sc_sql_parts_done(view);
+	sc_narrow_free_retired(view);
 	sc_columns_free(view->columns);
 	sc_history_close(view->history);
+}
+
+void sc_sql_view_put_select(const struct sc_sql_view *view, duckdb_prepared_statement files,
+			    struct sc_db_text *text)
+{
+	if (sc_narrow_omits_members(view)) {
+		sc_db_putf(text, "SELECT ");
+		sc_narrow_put_flat(view, files, text);
+	}
+	sc_db_putf(text, "FROM ");
+}
+
+void sc_sql_view_put_call(const struct sc_sql_view *view, struct sc_db_text *text,
+			  const char *suffix, uint64_t from, uint64_t end)
+{
+	sc_sql_view_put_select(view, NULL, text);
+	sc_db_putf(text, "%s%s(%" PRIu64 ", %" PRIu64 ") " SC_NARROW_SOURCE, view->function, suffix,
+		   from, end);
 }
 
 static void put_segments(struct sc_sql_view *view, struct sc_db_text *text, uint64_t from,
 			 uint64_t end)
 {
-	uint64_t step = (end - from) / SLICES_MAX + SLICE_OFFSETS;
+	uint64_t step;
 
+	if (view->narrow) {
+		from = MAX(from, view->narrow->from);
+		end = MIN(end, view->narrow->end);
+	}
+	step = (end - from) / SLICES_MAX + SLICE_OFFSETS;
 	while (from < end) {
 		uint64_t next = end - from > step ? from + step : end;
 
-		sc_db_putf(text, " UNION ALL BY NAME FROM %s(%" PRIu64 ", %" PRIu64 ")",
-			   view->function, from, next);
+		sc_db_putf(text, UNION);
+		sc_sql_view_put_call(view, text, "", from, next);
 		view->segment_offsets += next - from;
 		from = next;
 	}
@@ -177,42 +203,120 @@ static void put_regions(struct sc_sql_view *view, struct sc_db_text *text, uint6
 		while (z->needed && z->next && z->next->needed && z->next->from == z->end &&
 		       z->end < end && z->end - from < step)
 			z = z->next;
-		if (z->needed)
-			sc_db_putf(text,
-				   " UNION ALL BY NAME FROM %s" SC_SQL_REMOTE "(%" PRIu64
-				   ", %" PRIu64 ")",
-				   view->function, from, z->end);
+		if (z->needed) {
+			sc_db_putf(text, UNION);
+			sc_sql_view_put_call(view, text, SC_SQL_REMOTE, from, z->end);
+		}
 		from = z->end;
 	}
 	put_segments(view, text, from, end);
 }
 
-/* Appends one scan of the adjacent whole files from part FIRST on. Returns the index after them. */
-static size_t put_files(const struct sc_sql_view *view, struct sc_db_text *text, size_t first)
-{
-	const struct sc_sql_part *parts = view->parts;
-	/* Older tables record one schema for all files, so any migration counts. */
-	bool narrow = view->columns->era_count > 1;
-	bool retyped = false;
-	size_t i = first;
+/* Files that share a scan. */
+struct files {
+	struct sc_sql_part *first, *end;
+	bool may_lack_fields, retyped;
+};
 
-	sc_db_putf(text, " UNION ALL BY NAME FROM read_parquet([");
+/* The adjacent whole files from FIRST on. */
+static struct files group_files(const struct sc_sql_view *view, struct sc_sql_part *first)
+{
+	/* Older tables record one schema for all files, so any migration counts. */
+	struct files files = { .first = first, .may_lack_fields = view->columns->era_count > 1 };
+	struct sc_sql_part *part = first;
+
 	do {
-		narrow |= parts[i].narrow;
-		retyped |= parts[i].retyped;
-		sc_db_putf(text, "'" SC_SQL_FD_DIR "%d',", parts[i++].fd);
-	} while (parts[first].whole && i < view->part_count && parts[i].whole && parts[i].fd >= 0 &&
-		 parts[i].from == parts[i - 1].end);
+		files.may_lack_fields |= part->may_lack_fields;
+		files.retyped |= part->retyped;
+		part++;
+	} while (first->whole && part < view->parts + view->part_count && part->whole &&
+		 part->fd >= 0 && part->from == part[-1].end);
+	files.end = part;
+	return files;
+}
+
+static void put_scan(const struct sc_sql_view *view, struct files files, const char *filter,
+		     struct sc_db_text *text)
+{
+	sc_db_putf(text, "read_parquet([");
+	for (const struct sc_sql_part *part = files.first; part < files.end; part++)
+		sc_db_putf(text, "'" SC_SQL_FD_DIR "%d',", part->fd);
 	sc_db_putf(text, "], ");
-	if (retyped)
+	if (files.retyped)
 		sc_parquet_put_schema(text, view->columns);
 	else /* Matching names opens every file at each bind; otherwise the first gives the columns. */
-		sc_db_putf(text, "union_by_name = %s", narrow ? "true" : "false");
-	sc_db_putf(text, ", hive_partitioning = false)");
-	if (!parts[first].whole)
-		sc_db_putf(text, " WHERE " SC_COLUMNS_OFFSET " BETWEEN %" PRIu64 " AND %" PRIu64,
-			   parts[first].from, parts[first].end - 1);
-	return i;
+		sc_db_putf(text, "union_by_name = %s", files.may_lack_fields ? "true" : "false");
+	sc_db_putf(text, ", hive_partitioning = false) " SC_NARROW_SOURCE);
+	if (filter)
+		sc_db_putf(text, " WHERE %s", filter);
+	if (!files.first->whole)
+		sc_db_putf(text, " %s " SC_COLUMNS_OFFSET " BETWEEN %" PRIu64 " AND %" PRIu64,
+			   filter ? "AND" : "WHERE", files.first->from, files.first->end - 1);
+}
+
+static duckdb_prepared_statement prepare_scan(const struct sc_sql_view *view, struct files files,
+					      const char *filter)
+{
+	struct sc_db_text text = SC_DB_TEXT;
+
+	sc_db_putf(&text, "FROM ");
+	put_scan(view, files, filter, &text);
+	return sc_db_prepare_text(sc_db_connection(view->sql->db), &text);
+}
+
+/* 0 if the file cannot be read. */
+static uint64_t shape_of(const struct sc_sql_view *view, struct sc_sql_part *part)
+{
+	struct files file = { .first = part, .end = part + 1 };
+	duckdb_prepared_statement scan = part->shape ? NULL : prepare_scan(view, file, NULL);
+
+	if (scan)
+		part->shape = sc_narrow_shape(scan);
+	sc_duckdb.destroy_prepare(&scan);
+	return part->shape;
+}
+
+/* DuckDB 2.0 fails when it takes single members from files whose structs differ. */
+static struct files leading_alike(const struct sc_sql_view *view, struct files files)
+{
+	struct files alike = { .first = files.first, .end = files.first + 1 };
+
+	while (alike.end < files.end && shape_of(view, alike.first) &&
+	       shape_of(view, alike.end) == alike.first->shape)
+		alike.end++;
+	return alike;
+}
+
+/* Appends one branch for the files from part FIRST on. Returns the index after them. */
+static size_t put_files(const struct sc_sql_view *view, struct sc_db_text *text, size_t first)
+{
+	struct files files = group_files(view, &view->parts[first]);
+	const char *filter = view->narrow ? view->narrow->filter : NULL;
+	duckdb_prepared_statement scan = NULL;
+
+	if (view->narrow && files.may_lack_fields) {
+		files = leading_alike(view, files);
+		scan = prepare_scan(view, files, filter);
+		if (!scan) { /* they lack a member of the filter */
+			filter = NULL;
+			scan = prepare_scan(view, files, NULL);
+		}
+	}
+	sc_db_putf(text, UNION);
+	sc_sql_view_put_select(view, scan, text);
+	put_scan(view, files, filter, text);
+	sc_duckdb.destroy_prepare(&scan);
+	return (size_t)(files.end - view->parts);
+}
+
+static void put_placeholder(const struct sc_sql_view *view, const struct sc_sql_region *region,
+			    struct sc_db_text *text)
+{
+	sc_db_putf(text, UNION);
+	sc_sql_view_put_select(view, NULL, text);
+	sc_db_putf(text, "(");
+	sc_sql_region_put_placeholder(view, region, text);
+	sc_db_putf(text, ") " SC_NARROW_SOURCE);
 }
 
 static void put_rows(struct sc_sql_view *view, struct sc_db_text *text)
@@ -221,8 +325,8 @@ static void put_rows(struct sc_sql_view *view, struct sc_db_text *text)
 
 	view->segment_offsets = 0;
 	/* The optimizer removes this branch; it gives the columns and their order. */
-	sc_db_putf(text, "FROM %s%s(0, 0) WHERE false", view->function,
-		   view->remote ? SC_SQL_REMOTE : "");
+	sc_sql_view_put_call(view, text, view->remote ? SC_SQL_REMOTE : "", 0, 0);
+	sc_db_putf(text, " WHERE false");
 	for (size_t i = 0; i < view->part_count;) {
 		if (view->parts[i].fd < 0) {
 			i++;
@@ -235,7 +339,7 @@ static void put_rows(struct sc_sql_view *view, struct sc_db_text *text)
 	put_regions(view, text, next, view->end);
 	for (const struct sc_sql_region *z = view->regions.next; z; z = z->next)
 		if (z->group && !z->needed)
-			sc_sql_region_put_placeholder(view, z, text);
+			put_placeholder(view, z, text);
 }
 
 /* Replaces a macro that the view reads, because the user may have replaced the view itself. */
@@ -250,7 +354,32 @@ int sc_sql_view_update(struct sc_sql_view *view, struct sc_err *err)
 	return sc_db_run_text(view->sql->db, &text, SC_SQL_TRIED, NULL, err);
 }
 
-static int create_view(struct sc_sql_view *view, struct sc_err *err)
+/* It has the names of rewritten statements itself, so it also replaces a view that renames keys. */
+static void put_pruned_view(struct sc_sql_view *view, struct sc_db_text *text)
+{
+	sc_db_put_name(text, view->name);
+	sc_db_putf(text, " AS SELECT ");
+	sc_narrow_put_nested(view, true, text);
+	sc_db_putf(text, "FROM (");
+	if (view->remote)
+		sc_db_putf(text, "FROM %s_all()", view->function);
+	else
+		put_rows(view, text);
+	sc_db_putf(text, ") " SC_NARROW_SOURCE);
+}
+
+static void put_full_view(struct sc_sql_view *view, struct sc_db_text *text)
+{
+	sc_db_put_name(text, *view->moved_to ? view->moved_to : view->name);
+	sc_db_putf(text, " AS ");
+	if (view->remote)
+		sc_db_putf(text, "SELECT * EXCLUDE (" SC_SQL_NO_COLUMN ") FROM %s_all()",
+			   view->function);
+	else
+		put_rows(view, text);
+}
+
+int sc_sql_view_create(struct sc_sql_view *view, struct sc_err *err)
 {
 	struct sc_db_text text = SC_DB_TEXT;
 	int rc = sc_sql_view_update(view, err);
@@ -258,25 +387,22 @@ static int create_view(struct sc_sql_view *view, struct sc_err *err)
 	if (rc < 0)
 		return rc;
 	sc_db_putf(&text, "CREATE OR REPLACE VIEW ");
-	sc_db_put_name(&text, *view->moved_to ? view->moved_to : view->name);
-	sc_db_putf(&text, " AS ");
-	if (view->remote)
-		sc_db_putf(&text, "SELECT * EXCLUDE (" SC_SQL_NO_COLUMN ") FROM %s_all()",
-			   view->function);
+	if (sc_narrow_omits_members(view))
+		put_pruned_view(view, &text);
 	else
-		put_rows(view, &text);
+		put_full_view(view, &text);
 	return sc_db_run_text(view->sql->db, &text, SC_SQL_TRIED, NULL, err);
 }
 
 int sc_sql_view_define(struct sc_sql_view *view, struct sc_err *err)
 {
-	int rc = create_view(view, err);
+	int rc = sc_sql_view_create(view, err);
 
 	if (rc < 0) {
 		int dropped = sc_sql_parts_drop_corrupt(view, err);
 
 		if (dropped)
-			rc = dropped < 0 ? dropped : create_view(view, err);
+			rc = dropped < 0 ? dropped : sc_sql_view_create(view, err);
 	}
 	if (rc == 0 && view->sql->options->info && !view->remote)
 		report(view, view->segment_offsets);

@@ -17,7 +17,6 @@ struct output {
 	idx_t position;           /* in the chunk */
 	bool absent;              /* from the current schema */
 	struct sc_vector *member; /* in output I: for column I of that schema, or NULL if unused */
-	struct sc_json value;     /* likewise: that column's value in the current row */
 };
 
 struct sc_chunk {
@@ -26,8 +25,7 @@ struct sc_chunk {
 	idx_t rows, rows_max;
 	size_t bytes;
 	const struct sc_schema *schema;
-	bool stored;
-	struct sc_bytes projected; /* a row or value as a log with that schema would store it */
+	struct sc_bytes projected; /* a row as a log with that schema would store it */
 	size_t members;            /* of each row that must be parsed */
 	bool any_absent;
 	bool nested; /* some column has children */
@@ -55,6 +53,7 @@ struct sc_chunk *sc_chunk_new(const struct sc_columns *columns, duckdb_init_info
 	c->columns = columns;
 	c->rows_max = sc_duckdb.vector_size();
 	sc_bytes_init(&c->shared.scratch, 2 * SC_MESSAGE_MAX);
+	sc_bytes_init(&c->shared.projected, SIZE_MAX / 2);
 	sc_bytes_init(&c->projected, SIZE_MAX / 2);
 	for (idx_t i = 0; i < sc_duckdb.init_get_column_count(info); i++) {
 		idx_t at = sc_duckdb.init_get_column_index(info, i);
@@ -80,6 +79,7 @@ void sc_chunk_free(struct sc_chunk *c)
 	for (size_t i = 0; i < c->columns->count; i++)
 		sc_vector_done(&c->outputs[i].vector);
 	sc_bytes_done(&c->shared.scratch);
+	sc_bytes_done(&c->shared.projected);
 	sc_bytes_done(&c->projected);
 	free(c);
 }
@@ -93,7 +93,7 @@ static struct sc_vector *vector_of(struct sc_chunk *c, size_t column)
 void sc_chunk_use_schema(struct sc_chunk *c, const struct sc_schema *schema, bool stored)
 {
 	c->schema = schema;
-	c->stored = stored;
+	c->shared.stored = stored;
 	c->members = 0;
 	c->any_absent = false;
 	for (size_t i = 0; i < c->columns->count; i++) {
@@ -192,19 +192,19 @@ static bool find_values(struct sc_chunk *c, struct sc_span msg)
 {
 	int count = (int)sc_schema_count(c->schema);
 	struct sc_json_walk walk;
-	struct sc_json value;
 	struct sc_span key;
 
 	for (size_t i = 0; i < c->members; i++)
-		c->outputs[i].value.kind = SC_JSON_NULL;
+		if (c->outputs[i].member)
+			c->outputs[i].member->value.kind = SC_JSON_NULL;
 	sc_json_walk_init(&walk, &(struct sc_json){ .kind = SC_JSON_OBJECT, .text = msg });
-	for (int at = 0; sc_json_walk_next(&walk, &key, &value); at++) {
+	for (int at = 0; sc_vector_next_key(&walk, &key); at++) {
 		if (at == count ||
 		    !sc_span_equal(key, sc_schema_column(c->schema, (size_t)at)->name))
 			at = sc_schema_find(c->schema, key);
-		if (at < 0 || memchr(key.data, '\\', key.len))
+		if (at < 0 || memchr(key.data, '\\', key.len) ||
+		    !sc_vector_pick(c->outputs[at].member, &walk))
 			return false;
-		c->outputs[at].value = value;
 	}
 	return true;
 }
@@ -212,23 +212,11 @@ static bool find_values(struct sc_chunk *c, struct sc_span msg)
 /* Projects only the columns that the query uses. */
 static int put_values(struct sc_chunk *c)
 {
-	struct sc_err why;
 	int rc = 0;
 
-	for (size_t i = 0; rc == 0 && i < c->members; i++) {
-		struct sc_vector *v = c->outputs[i].member;
-		struct sc_json value = c->outputs[i].value;
-
-		if (!v)
-			continue;
-		if (v->column->children && value.kind != SC_JSON_NULL) {
-			sc_bytes_clear(&c->projected);
-			rc = sc_column_project(v->column, &value, &c->projected, &why);
-			value.text = sc_bytes_span(&c->projected);
-		}
-		if (rc == 0)
-			rc = sc_vector_set(v, c->rows, &value);
-	}
+	for (size_t i = 0; rc == 0 && i < c->members; i++)
+		if (c->outputs[i].member)
+			rc = sc_vector_set_picked(c->outputs[i].member, c->rows);
 	return rc;
 }
 
@@ -262,7 +250,7 @@ int sc_chunk_add(struct sc_chunk *c, struct sc_span msg)
 		if (c->outputs[i].absent)
 			sc_chunk_set_null(c, i);
 	if (c->schema)
-		rc = c->stored ? put_stored(c, msg) : put_inferred(c, msg);
+		rc = c->shared.stored ? put_stored(c, msg) : put_inferred(c, msg);
 	if (rc < 0)
 		return rc;
 	c->rows++;

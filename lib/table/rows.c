@@ -49,12 +49,17 @@ static uint64_t parameter(duckdb_bind_info info, idx_t index)
 	return number;
 }
 
+duckdb_logical_type sc_rows_type(const struct sc_rows *rows, const struct sc_iceberg_field *field)
+{
+	return sc_vector_type(field, rows->json_type);
+}
+
 static bool add_result_columns(duckdb_bind_info info, const struct sc_rows *rows)
 {
 	const struct sc_columns *columns = rows->columns;
 
 	for (size_t i = 0; i < columns->count; i++) {
-		duckdb_logical_type type = sc_vector_type(&columns->fields[i], rows->json_type);
+		duckdb_logical_type type = sc_rows_type(rows, &columns->fields[i]);
 
 		if (!type)
 			return false;

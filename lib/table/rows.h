@@ -45,6 +45,8 @@ int sc_rows_register(struct sc_db *db, const char *name, struct sc_rows *rows, s
 int sc_rows_define(struct sc_rows *rows, const char *name, duckdb_table_function_bind_t bind,
 		   duckdb_table_function_init_t init, duckdb_table_function_t next, struct sc_err *err);
 void sc_rows_bind(duckdb_bind_info info);
+/* The type of FIELD in a scan, which the caller destroys. NULL: out of memory. */
+duckdb_logical_type sc_rows_type(const struct sc_rows *rows, const struct sc_iceberg_field *field);
 /* Records that failure of a callback, and returns the message for DuckDB. */
 const char *sc_rows_out_of_memory(struct sc_rows *rows);
 

@@ -93,7 +93,7 @@ void sc_vector_bind(struct sc_vector *v, const struct sc_column *column)
 
 		sc_vector_bind(child,
 			       at < 0 ? NULL : sc_schema_column(column->children, (size_t)at));
-		if (at >= 0)
+		if (at >= 0 && !v->field->partial)
 			v->children[at].member = child;
 	}
 }
@@ -298,6 +298,8 @@ static int take_struct(struct sc_vector *v, idx_t row, struct sc_json_walk *oute
 	size_t count = v->column->type == SC_COL_STRUCT ? sc_schema_count(v->column->children) : 0;
 	struct sc_json_walk walk = { .at = outer->at + 1, .end = outer->end };
 
+	if (v->field->partial)
+		return sc_vector_pick(v, outer) ? sc_vector_set_picked(v, row) : SC_E_DATA;
 	for (size_t i = 0; count < v->field->child_count && i < v->field->child_count; i++)
 		if (!v->children[i].column)
 			sc_vector_set_null(&v->children[i], row);

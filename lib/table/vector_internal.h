@@ -14,6 +14,8 @@
 /* Common to the vectors of a scan. */
 struct sc_vector_shared {
 	struct sc_bytes scratch; /* for decoding a string */
+	bool stored;             /* as for sc_chunk_use_schema */
+	struct sc_bytes projected; /* a nested value in its stored form */
 };
 
 struct sc_vector {
@@ -26,6 +28,7 @@ struct sc_vector {
 	struct sc_vector *children; /* one for each child of the field */
 	const struct sc_column *column; /* in the rows being read; NULL if they lack the field */
 	struct sc_vector *member;       /* in child I: the child for member I of those rows */
+	struct sc_json value;           /* from sc_vector_pick */
 };
 
 /* The caller destroys it. NULL: out of memory. JSON_TYPE as in struct sc_rows. */
@@ -52,5 +55,13 @@ int sc_vector_set_json(struct sc_vector *v, idx_t row, struct sc_span text);
 /* Stores the next member of an object, which must be COLUMN. A NULL V skips it. */
 int sc_vector_set_member(struct sc_vector *v, idx_t row, const struct sc_column *column,
 			 struct sc_json_walk *object);
+
+/* vector_pick.c: objects with any of their keys, in any order. */
+/* Consumes a key and its colon. False at the end of the object, or of WALK. */
+bool sc_vector_next_key(struct sc_json_walk *walk, struct sc_span *ret_key);
+/* Consumes the value after that, and notes it in V, which may be NULL. False if there is none. */
+bool sc_vector_pick(struct sc_vector *v, struct sc_json_walk *walk);
+/* Stores the noted value. */
+int sc_vector_set_picked(struct sc_vector *v, idx_t row);
 
 #endif

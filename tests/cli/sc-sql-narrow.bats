@@ -1,0 +1,111 @@
+#!/usr/bin/env bats
+# sc-sql reads only the fields and rows that a statement can use, and gives the results of the full view.
+
+load ../lib/common
+load ../interop/s3mock
+
+bars='SELECT data.T // 1000 AS T, max(data.p::DOUBLE) AS p FROM log GROUP BY ALL ORDER BY ALL'
+
+# A table of over 4 MiB, most of it in the json member b. Row N is appended N seconds into 2024.
+setup_file() {
+	python3 - >"$BATS_FILE_TMPDIR/rows" <<-'END'
+		import json, random
+		random.seed(1)
+		for n in range(1, 20001):
+		    data = {"t": n, "T": 2 * n, "p": f"{n}.5", "b": [random.randbytes(500).hex()] if n % 9 else 1}
+		    print(json.dumps([n, (1704067200 + n) * 10**6, {"data": data}], separators=(",", ":")))
+	END
+}
+
+setup() {
+	sc_setup
+	export TMPDIR=$PWD XDG_CACHE_HOME=$PWD/cache TZ=UTC
+}
+
+teardown() { sc_teardown; }
+
+fill() { # SEAL_OPTION...
+	sc-log append -q --create --mirror t <"$BATS_FILE_TMPDIR/rows"
+	sc-seal -q t --force "$@"
+}
+
+# reads_at_most BYTES QUERY [OPTION...]: the result also equals that of the full view, which a transaction keeps.
+reads_at_most() {
+	local bytes
+
+	sc-sql t "${@:3}" "BEGIN; $2" >want
+	bytes=$(
+		shell=$BASHPID
+		sc-sql t "${@:3}" "$2" >got
+		awk '/^rchar/ { print $2 }' "/proc/$shell/io"
+	)
+	echo "$2: $bytes bytes, of at most $1"
+	[[ -s want && $bytes -le $1 ]]
+	diff want got
+}
+
+downloaded() { awk -v pattern="$1" '$0 ~ pattern { sum += $4 } END { print sum + 0 }' s3.log; }
+
+spoil() { printf spoiled | dd of="$1" bs=1 seek="$2" conv=notrunc status=none; } # FILE POSITION
+
+@test "random scripts give the results of the full views" {
+	s3_mock
+	"$SC_TESTS/queries/narrow" 1 --scripts "${SC_QUERY_SCRIPTS:-4}" --bucket s3://bucket
+}
+
+@test "a query reads only its members of a struct, and a filter on one skips row groups" {
+	fill --table --infer
+	echo '{"data":{"t":777,"new":1}}' | sc-log append -q t
+	size=$(cat t/data/*.parquet | wc -c)
+	reads_at_most $((size / 5)) "$bars" --infer
+	reads_at_most $((size / 5)) 'SELECT sc_offset, data.new FROM log WHERE data.t = 777 ORDER BY 1' --infer
+	reads_at_most $((size * 2 / 3)) 'FROM log WHERE data.t = 777 ORDER BY 1' --infer
+}
+
+@test "a condition on the append time or the offset skips segments and frames" {
+	fill
+	size=$(cat t/sealed/* | wc -c)
+	for condition in "sc_time BETWEEN '2024-01-01 03:00' AND '2024-01-01 03:01'" 'sc_offset = 5 OR 9 > sc_offset' \
+		'sc_time > now() - INTERVAL 1 HOUR' 'sc_time >= current_date'; do
+		reads_at_most $((size / 3)) "SELECT count(*), sum(length(msg)) FROM log WHERE $condition"
+	done
+}
+
+@test "only the named fields are downloaded, once, and damage to them is noticed" {
+	s3_mock
+	fill --table --infer -A s3://bucket
+	file=$(echo s3/bucket/t/data/*.parquet)
+	size=$(wc -c <"$file")
+	sc-sql t --infer "$bars" >want
+	query() {
+		: >s3.log
+		sc-sql s3://bucket/t --infer "$bars" >got 2>err
+		diff want got
+	}
+
+	query
+	cat s3.log
+	[[ ! -s err && $(downloaded .) -le $((size / 5)) ]]
+	query
+	[[ $(downloaded parquet) -eq 0 ]]
+	spoil cache/sc/sql/*.fields.sc-cache 100
+	query
+	[[ $(downloaded parquet) -gt 0 && $(downloaded .) -le $((size / 5)) ]]
+
+	for position in 100 $((size - 100)); do
+		rm -r cache
+		cp t/data/*.parquet "$file"
+		spoil "$file" "$position"
+		query
+		grep -q 'checksum is not the recorded one.*reading segments instead' err
+	done
+}
+
+@test "the warning about a generated name shows how to get a fixed one" {
+	printf '%s\n' '{"result":null,"id":1}' '{"t":1,"T":5}' '{"t":2,"T":6}' | sc-log append -q --create x
+	for first in 1 3; do
+		sc-sql x --infer --from "$first" 'FROM log' 2>err
+		grep -q 'the number can change.* "T" AS name' err
+		[[ $(sc-sql x --infer --from "$first" 'SELECT "T" AS name FROM log WHERE t = 2' 2>&1) == '{"name":6}' ]]
+	done
+}
