@@ -5,9 +5,12 @@
 #include <stdio.h>
 #include <sys/param.h>
 
+#include "base/clock.h"
+#include "json/jq/condition.h"
 #include "json/jq/stored.h"
 #include "log/format/segment.h"
 
+#define TEST_AHEAD_US 100000
 #define TIME_MAX (INT64_MAX / 2) /* so that subtracting a duration cannot overflow */
 
 int sc_source_explain(const struct sc_source *s, bool on_row, int rc, struct sc_err *err)
@@ -49,17 +52,21 @@ static int find_first_time(struct sc_source *s, struct sc_err *err)
 	return sc_source_explain(s, false, sc_history_begin(s->history, s->from, s->end, err), err);
 }
 
+/* A slow program leaves the rest of a frame to the reader, which can print and stop between rows. */
 static void test_rows(const void *where, const char *lines, struct sc_row_mark *marks, size_t count)
 {
-	struct sc_jq_tester *tester = sc_jq_tester_new(where);
+	struct sc_jq_tester *tester = sc_jq_tester_borrow((struct sc_jq *)where);
+	const int64_t deadline_us = sc_mono_us() + TEST_AHEAD_US;
 
 	for (struct sc_row_mark *m = marks; tester && m < marks + count; m++) {
 		struct sc_span msg = sc_span(lines + m->at + m->head,
 					     m->len - m->head - strlen("]\n"));
 
 		m->verdict = (uint8_t)sc_jq_test(tester, msg);
+		if ((m - marks) % 16 == 0 && sc_mono_us() > deadline_us)
+			break;
 	}
-	sc_jq_tester_free(tester);
+	sc_jq_tester_return(tester);
 }
 
 /* Whether it matters when each row was appended, or where a commit ends. */
@@ -82,6 +89,7 @@ int sc_source_init(struct sc_source *s, struct sc_err *err)
 	s->gaps = (struct sc_gaps){ .warn = o->warn, .refuse = o->contiguous };
 	s->gaps.log = o->count > 1 ? sc_history_name(s->history) : NULL;
 	s->gaps.next = s->from == o->rows->range.from ? s->from : 0;
+	sc_jq_watch_comparisons(o->where, o->warn);
 	sc_prune_init(&s->prune, o->where, &o->rows->range);
 	s->ahead = (struct sc_ahead){ .end = s->end,
 				      .untimed = !needs_commits(o),
@@ -206,11 +214,11 @@ static int set_time(void *arg, struct sc_span result, struct sc_err *err)
 static int matches(struct sc_source *s, struct sc_err *err)
 {
 	enum sc_jq_verdict verdict = s->marks ? s->marks++->verdict : SC_JQ_UNDECIDED;
-	bool keep = verdict != SC_JQ_MISMATCH;
+	bool keep = !sc_jq_rejects(verdict);
 	int rc = 0;
 
 	if (verdict != SC_JQ_UNDECIDED)
-		sc_jq_count_tested(s->o->where, 1);
+		sc_jq_count_tested(s->o->where, verdict, 1);
 	else if (s->o->where)
 		rc = sc_jq_filter_stored(s->o->where, s->row.msg, &keep, err);
 	if (rc >= 0 && keep) {
@@ -242,7 +250,7 @@ static void pass_mismatches(struct sc_source *s)
 	s->row.offset += rows;
 	if (!s->window)
 		s->gaps.next = MAX(s->gaps.next, s->row.offset + 1);
-	sc_jq_count_tested(s->o->where, rows);
+	sc_jq_count_tested(s->o->where, SC_JQ_MISMATCH, rows);
 }
 
 int sc_source_next(struct sc_source *s, struct sc_err *err)

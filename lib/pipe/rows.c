@@ -4,6 +4,8 @@
 #include <stdlib.h>
 
 #include "base/file.h"
+#include "cli/say.h"
+#include "json/jq/condition.h"
 #include "json/jq/jq.h"
 #include "json/line.h"
 #include "json/scan.h"
@@ -49,6 +51,8 @@ int sc_rows_new(const struct sc_rows_options *o, struct sc_rows **ret_rows, stru
 		sc_rows_free(r);
 		return rc;
 	}
+	sc_jq_watch_comparisons(r->where, sc_say_warning);
+	sc_jq_watch_comparisons(r->jq, sc_say_warning);
 	*ret_rows = r;
 	return 0;
 }

@@ -52,6 +52,21 @@ agree() { # ARGUMENT...
 	grep -q "on row '17000'" got
 }
 
+@test "libjq gives the same results on several cores" {
+	agree --where '.data.e | tostring | test("^[12]$")'
+	grep -q "on row '17000'" got
+	agree --where 'getpath(["n"]) % 9 == .data.e' --from 9000
+	grep -q "on row '17000'" got
+	# A program that may not end never runs ahead of the reader.
+	agree --where '.n | until(. <= 4000; .)' --count 4000
+}
+
+@test "no thread reads ~/.jq" {
+	echo 'def sqrt: 0;' >.jq
+	HOME=$PWD run -0 --separate-stderr sc-catchup sealed/t --where '(.n | sqrt) == 100'
+	[[ $output == '[10000,'* ]]
+}
+
 @test "the last of duplicate keys decides, and every row is counted once" {
 	sc-catchup -v sealed/t --where '.data.e? == 1' >got 2>errors
 	jq -c 'select(.[2].data.e? == 1)[0]' rows | cmp - <(jq '.[0]' got)

@@ -9,6 +9,18 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
+/* Other calls of libjq could exhaust the fuzzer's time or memory. */
+static bool calls_are_cheap(const struct sc_fast_program *program)
+{
+	for (size_t i = 0; i < program->count; i++) {
+		const struct sc_fast_node *n = &program->nodes[i];
+
+		if (n->op == SC_FAST_CALL && n->call.source.len > 20)
+			return false;
+	}
+	return true;
+}
+
 static bool runs_on_fast_path(const char *source, struct sc_span row)
 {
 	struct sc_fast_program program = { 0 };
@@ -18,6 +30,11 @@ static bool runs_on_fast_path(const char *source, struct sc_span row)
 
 	sc_jq_run_init(&run);
 	accepted = !sc_fast_parse(&program, source) && sc_fast_run(&fast, program.root, row, &run);
+	if (!accepted && program.root && calls_are_cheap(&program)) {
+		sc_fast_find_needs(&program);
+		fast.calls = sc_fast_calls_new(&program, false);
+		accepted = sc_fast_test(&fast, &program, row) != SC_JQ_UNDECIDED;
+	}
 	sc_fast_done(&fast);
 	sc_jq_run_done(&run);
 	return accepted;

@@ -1,4 +1,4 @@
-/* json/jq/condition.h: a common mistake in a jq program that is used as a condition. */
+/* json/jq/condition.h: common mistakes in a jq program that is used as a condition. */
 #ifndef SC_JSON_JQ_CONDITION_H
 #define SC_JSON_JQ_CONDITION_H
 
@@ -6,5 +6,9 @@
 
 /* Warns if PROGRAM, which may be NULL, has an assignment whose result it does not pipe anywhere. */
 void sc_jq_check_condition(const char *program, void (*warn)(const struct sc_err *warning));
+
+struct sc_jq;
+/* Makes JQ, which may be NULL, warn once when its fast path compares a quoted number with a number. */
+void sc_jq_watch_comparisons(struct sc_jq *jq, void (*warn)(const struct sc_err *warning));
 
 #endif

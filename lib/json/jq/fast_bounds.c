@@ -13,6 +13,7 @@ enum { MAY_BE_FALSE = 1, MAY_BE_TRUE = 2, MAY_FAIL = 4, ANY_OUTCOME = 7 };
 struct statistics {
 	const struct sc_jq_column *columns;
 	size_t count;
+	bool *misled;
 };
 
 static bool may_start_with(struct sc_span text, struct sc_span raw_prefix)
@@ -49,18 +50,20 @@ static unsigned bound_order(const struct sc_json *bound, bool exact,
 	return sc_fast_compare(&v, constant);
 }
 
-/* How the values of a column can compare with CONSTANT. */
+/* How the values of a column can compare with CONSTANT, for the operator WANTED. */
 static unsigned column_orders(const struct statistics *stats, struct sc_span name,
-			      const struct sc_fast_value *constant)
+			      const struct sc_fast_value *constant, unsigned wanted)
 {
 	unsigned null_order = constant->kind == SC_JSON_NULL ? SC_FAST_EQUAL : SC_FAST_LESS;
 
 	for (size_t i = 0; i < stats->count; i++) {
 		const struct sc_jq_column *c = &stats->columns[i];
+		const struct sc_fast_value least = { .text = c->min.text, .kind = c->min.kind };
 		unsigned min, max, orders = 0;
 
 		if (!sc_span_equal(c->name, name))
 			continue;
+		*stats->misled |= sc_fast_misleads(&least, constant, wanted);
 		min = bound_order(&c->min, c->integers, constant);
 		max = bound_order(&c->max, c->integers, constant);
 		for (unsigned order = SC_FAST_LESS; order <= SC_FAST_GREATER; order <<= 1)
@@ -84,7 +87,8 @@ static unsigned outcomes_of(unsigned possible, unsigned wanted)
 /* Matches "TIME" | fromdate_us. */
 static bool is_time(const struct sc_fast_node *n, int64_t *ret_us)
 {
-	return n->op == SC_FAST_PIPE && n->right->op == SC_FAST_FROMDATE_US &&
+	return n->op == SC_FAST_PIPE && n->right->op == SC_FAST_BUILTIN &&
+	       strcmp(n->right->builtin->name, "fromdate_us") == 0 &&
 	       n->left->op == SC_FAST_LITERAL && n->left->literal.kind == SC_JSON_STRING &&
 	       sc_jq_parse_time(sc_fast_unquote(n->left->literal.text), ret_us);
 }
@@ -98,13 +102,16 @@ static unsigned comparison(const struct statistics *stats, const struct sc_fast_
 
 	if (field->op != SC_FAST_FIELD)
 		return ANY_OUTCOME;
-	if (other->op == SC_FAST_LITERAL)
+	if (other->op == SC_FAST_COMMA)
+		return comparison(stats, field, other->left, wanted) |
+		       comparison(stats, field, other->right, wanted);
+	if (other->op == SC_FAST_LITERAL && !other->literal.escaped)
 		constant = other->literal;
 	else if (is_time(other, &us))
 		constant.text = sc_span(digits, sc_i64_digits(digits, us));
 	else
 		return other->op == SC_FAST_FIELD ? MAY_BE_FALSE | MAY_BE_TRUE : ANY_OUTCOME;
-	return outcomes_of(column_orders(stats, field->name, &constant), wanted);
+	return outcomes_of(column_orders(stats, field->name, &constant, wanted), wanted);
 }
 
 static unsigned outcomes(const struct statistics *stats, const struct sc_fast_node *n);
@@ -125,7 +132,8 @@ static unsigned outcomes(const struct statistics *stats, const struct sc_fast_no
 
 	switch (n->op) {
 	case SC_FAST_FIELD: /* every true value sorts after false */
-		return outcomes_of(column_orders(stats, n->name, &false_value), SC_FAST_GREATER);
+		return outcomes_of(column_orders(stats, n->name, &false_value, SC_FAST_GREATER),
+				   SC_FAST_GREATER);
 	case SC_FAST_COMPARE:
 		if (n->left->op == SC_FAST_FIELD)
 			return comparison(stats, n->left, n->right, n->orders);
@@ -138,6 +146,8 @@ static unsigned outcomes(const struct statistics *stats, const struct sc_fast_no
 	case SC_FAST_SELECT:
 		return outcomes(stats, n->left) & (MAY_BE_TRUE | MAY_FAIL);
 	case SC_FAST_PIPE:
+		if (n->right->op == SC_FAST_IN && n->right->left->op == SC_FAST_IDENTITY)
+			return comparison(stats, n->left, n->right->right, SC_FAST_EQUAL);
 		if (n->right->op == SC_FAST_NOT)
 			return swap_bits(outcomes(stats, n->left), MAY_BE_FALSE, MAY_BE_TRUE);
 		return n->left->op == SC_FAST_SELECT ? conditional(stats, n, MAY_BE_TRUE)
@@ -148,9 +158,9 @@ static unsigned outcomes(const struct statistics *stats, const struct sc_fast_no
 }
 
 bool sc_fast_may_match(const struct sc_fast_node *root, const struct sc_jq_column *columns,
-		       size_t count)
+		       size_t count, bool *misled)
 {
-	struct statistics stats = { columns, count };
+	struct statistics stats = { columns, count, misled };
 
 	return outcomes(&stats, root) & (MAY_BE_TRUE | MAY_FAIL);
 }

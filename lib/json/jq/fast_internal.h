@@ -8,22 +8,30 @@
  * Safety    one thread for each program. Work is linear in the input's size, so it needs no watchdog.
  * Source    jq 1.6 manual. libjq with the guards of jq_prelude.c defines every result.
  *
- * The parser accepts only what every supported libjq compiles, since libjq may never see the program.
+ * A part outside the subset becomes a call of libjq (fast_calls.c). Unless a program is `unchecked`,
+ * every supported libjq must compile it, since libjq may never see it.
  */
 #ifndef SC_JSON_JQ_FAST_INTERNAL_H
 #define SC_JSON_JQ_FAST_INTERNAL_H
 
+#include "base/sys.h"
 #include "json/jq/jq_internal.h"
 #include "json/jq/stored.h"
 
+#define SC_FAST_VARIABLES_MAX 8
 #define SC_FAST_NODES_MAX 400 /* below SC_JSON_DEPTH_MAX, so no result is nested too deeply */
 
 /* Determines how a value is printed. */
-enum sc_fast_origin { SC_FAST_COPIED, SC_FAST_NUMBER_LITERAL, SC_FAST_CONVERTED, SC_FAST_CONSTRUCTED };
+enum sc_fast_origin {
+	SC_FAST_COPIED, SC_FAST_NUMBER_LITERAL, SC_FAST_CONVERTED, SC_FAST_CONSTRUCTED,
+	SC_FAST_COMPUTED,    /* a number without text */
+	SC_FAST_UNPRINTABLE, /* libjq may spell it differently */
+};
 
 struct sc_fast_value {
 	struct sc_span text;  /* JSON; empty if constructed */
 	struct sc_span key;   /* in the enclosing object, without quotes */
+	double real;          /* if computed */
 	uint32_t first, next; /* first child, next sibling */
 	enum sc_json_kind kind;
 	uint8_t origin;
@@ -35,14 +43,40 @@ enum { SC_FAST_LESS = 1, SC_FAST_EQUAL = 2, SC_FAST_GREATER = 4 };
 
 enum sc_fast_op {
 	SC_FAST_IDENTITY, SC_FAST_LITERAL, SC_FAST_FIELD, SC_FAST_INDEX, SC_FAST_ITERATE,
-	SC_FAST_EMPTY, SC_FAST_NOT, SC_FAST_TONUMBER, SC_FAST_FROMDATE_US,
+	SC_FAST_EMPTY, SC_FAST_NOT, SC_FAST_TYPE, SC_FAST_KINDS, SC_FAST_HAS, SC_FAST_VARIABLE,
+	SC_FAST_BUILTIN, /* `left` is its argument, if it has one */
+	SC_FAST_CALL,    /* of libjq */
 	/* the operand is `left` */
 	SC_FAST_SELECT, SC_FAST_ARRAY,
+	SC_FAST_TRY,  /* `right` is the literal after "catch", if any */
+	SC_FAST_BIND, /* `left` as a variable in `right` */
+	/* `left` generates values; `right` is a list of literals, or a condition */
+	SC_FAST_IN, SC_FAST_ANY, SC_FAST_ALL,
+	SC_FAST_IF, /* `right` has the branches as its operands */
 	/* `right` links an object to its members; each has a name, and its value in `left` */
 	SC_FAST_OBJECT, SC_FAST_MEMBER,
 	/* binary operators, from the lowest precedence to the highest */
 	SC_FAST_PIPE, SC_FAST_COMMA, SC_FAST_ALTERNATIVE, SC_FAST_OR, SC_FAST_AND, SC_FAST_COMPARE,
-	SC_FAST_SUM,
+	SC_FAST_ARITHMETIC,
+};
+
+struct sc_fast;
+
+/* A builtin with one result, and one of these functions. The first two push the result. */
+struct sc_fast_builtin {
+	const char *name;
+	bool (*unary)(struct sc_fast *f, uint32_t input);
+	bool (*binary)(struct sc_fast *f, uint32_t input, uint32_t arg);
+	double (*math)(double input);
+};
+
+struct sc_fast_call {
+	struct sc_span source;
+	struct sc_span pattern; /* of a `test` that sc_fast_search can usually decide; or empty */
+	bool ignores_case;
+	bool is_slice;          /* the source lacks its leading dot */
+	bool may_catch;         /* in libjq 1.6, even the errors of later stages */
+	bool is_pure;           /* if not, only the whole program can run it */
 };
 
 struct sc_fast_node {
@@ -51,10 +85,15 @@ struct sc_fast_node {
 	const struct sc_fast_node *left, *right;
 	union {
 		struct sc_fast_value literal;
-		struct sc_span name; /* FIELD, MEMBER */
+		struct sc_span name; /* FIELD, MEMBER, HAS */
 		int64_t index;
 		unsigned orders;     /* COMPARE */
-		bool subtracts;      /* SUM */
+		unsigned kinds;      /* KINDS: a bit for each kind that passes */
+		unsigned slot;       /* BIND, VARIABLE */
+		char symbol;         /* ARITHMETIC */
+		bool catches;        /* TRY: an error certainly leaves no result */
+		const struct sc_fast_builtin *builtin;
+		struct sc_fast_call call;
 	};
 };
 
@@ -73,6 +112,9 @@ struct sc_fast_program {
 	struct sc_fast_node nodes[SC_FAST_NODES_MAX];
 	size_t need_count;
 	struct sc_fast_need needs[SC_FAST_NEEDS_MAX]; /* the first is the input */
+	bool unchecked; /* only libjq can tell whether it compiles */
+	size_t strings_len;
+	char strings[2048]; /* values of environment variables */
 };
 
 /* The memory of a run, reused by the next. Starts zeroed. */
@@ -81,15 +123,24 @@ struct sc_fast {
 	size_t count, cap;
 	uint32_t *stack; /* results that have not been consumed */
 	size_t top, stack_cap;
+	uint32_t variables[SC_FAST_VARIABLES_MAX];
 	int64_t budget;  /* remaining steps */
 	bool newlines;   /* the input has line breaks between tokens */
 	bool small;      /* one of many, so it has a lower limit of values */
-	size_t digits_len;
-	char digits[16384]; /* computed integers */
+	bool raised;     /* the run ended with a jq error that "?" suppresses */
+	bool forked;     /* a call had several results, or may have more after an error */
+	bool misled;     /* a comparison was sc_fast_misleads; only the caller clears this */
+	bool deferred;   /* sc_fast_test was unsure where sc_fast_run may not be */
+	bool may_call;
+	struct sc_fast_calls *calls; /* owned; NULL if the program has none, or cannot run them */
+	size_t scratch_len;
+	char scratch[16384]; /* the text of new values */
 };
 
 /* Fills a zeroed PROGRAM. Returns NULL, or the position in SOURCE of what is unsupported. */
 const char *sc_fast_parse(struct sc_fast_program *program, const char *source);
+/* The first part that always needs libjq, or NULL. */
+const struct sc_fast_call *sc_fast_first_call(const struct sc_fast_program *program);
 
 /* Stores the results of ROOT on TEXT in RUN. */
 bool sc_fast_run(struct sc_fast *f, const struct sc_fast_node *root, struct sc_span text,
@@ -101,6 +152,8 @@ void sc_fast_done(struct sc_fast *f);
 
 /* Validates TEXT and replaces F's values with its tree. */
 bool sc_fast_read(struct sc_fast *f, struct sc_span text);
+/* Adds the values in TEXT, which has commas between them, as siblings. */
+bool sc_fast_read_list(struct sc_fast *f, struct sc_span text);
 /* Fills in the needs of a parsed PROGRAM. */
 void sc_fast_find_needs(struct sc_fast_program *program);
 /* No key that PROGRAM needs starts after this position in TEXT, not even a duplicate. */
@@ -114,7 +167,76 @@ bool sc_fast_print(struct sc_fast *f, const struct sc_fast_value *v, struct sc_j
 /* LESS, EQUAL or GREATER in jq's order; 0 if unsure. */
 unsigned sc_fast_compare(const struct sc_fast_value *a, const struct sc_fast_value *b);
 
-bool sc_fast_may_match(const struct sc_fast_node *root, const struct sc_jq_column *columns, size_t count);
+/* Whether the operator ORDERS treats a quoted number and a number otherwise than two numbers. */
+bool sc_fast_misleads(const struct sc_fast_value *a, const struct sc_fast_value *b, unsigned orders);
+/* False unless STRING holds just a JSON number. */
+bool sc_fast_convert(const struct sc_fast_value *string, struct sc_fast_value *ret_number);
+/* False unless V is a number with which libjq may compute. */
+bool sc_fast_real(const struct sc_fast_value *v, double *ret_real);
+
+/* Sets *MISLED if a comparison with a bound is sc_fast_misleads. */
+bool sc_fast_may_match(const struct sc_fast_node *root, const struct sc_jq_column *columns,
+		       size_t count, bool *misled);
+
+/* NULL if there is none of that name. */
+const struct sc_fast_builtin *sc_fast_builtin(struct sc_span name);
+bool sc_fast_push_builtin(struct sc_fast *f, const struct sc_fast_builtin *builtin, uint32_t input,
+			  uint32_t arg);
+bool sc_fast_push_type(struct sc_fast *f, enum sc_json_kind kind);
+bool sc_fast_push_arithmetic(struct sc_fast *f, char symbol, uint32_t left, uint32_t right);
+/* Whether a regular expression has only alternatives of ASCII text, with optional anchors. */
+bool sc_fast_is_plain_pattern(struct sc_span pattern);
+/* Pushes whether the pattern of CALL matches. */
+bool sc_fast_search(struct sc_fast *f, const struct sc_fast_call *call, uint32_t input);
+
+/* NULL if PROGRAM has no pure call, or there is no memory. libjq compiles NOW, or when needed. */
+struct sc_fast_calls *sc_fast_calls_new(const struct sc_fast_program *program, bool now);
+void sc_fast_calls_free(struct sc_fast_calls *calls);
+/* Pushes the results of the call N. */
+bool sc_fast_call(struct sc_fast *f, const struct sc_fast_node *n, uint32_t input);
+
+static inline bool sc_fast_push(struct sc_fast *f, uint32_t value)
+{
+	if (SC_ARRAY_RESERVE(f->stack, f->stack_cap, f->top + 1) < 0)
+		return false;
+	f->stack[f->top++] = value;
+	return true;
+}
+
+/* V must not point into f->values. */
+static inline bool sc_fast_push_new(struct sc_fast *f, const struct sc_fast_value *v)
+{
+	if (f->count == f->cap && !sc_fast_grow(f))
+		return false;
+	f->values[f->count] = *v;
+	return sc_fast_push(f, (uint32_t)f->count++);
+}
+
+static inline bool sc_fast_push_bool(struct sc_fast *f, bool value)
+{
+	static const struct sc_fast_value booleans[] = {
+		{ .text = { "false", 5 }, .kind = SC_JSON_FALSE },
+		{ .text = { "true", 4 }, .kind = SC_JSON_TRUE },
+	};
+
+	return sc_fast_push_new(f, &booleans[value]);
+}
+
+/* Ends the run with an error that every libjq raises too. */
+static inline bool sc_fast_raise(struct sc_fast *f)
+{
+	f->raised = true;
+	return false;
+}
+
+/* LEN bytes that last until the next run, or NULL. */
+static inline char *sc_fast_scratch(struct sc_fast *f, size_t len)
+{
+	if (len > sizeof(f->scratch) - f->scratch_len)
+		return NULL;
+	f->scratch_len += len;
+	return f->scratch + f->scratch_len - len;
+}
 
 /* Counts one step that reads BYTES; false once the budget is exhausted. */
 static inline bool sc_fast_spend(struct sc_fast *f, size_t bytes)

@@ -36,10 +36,26 @@ static struct sc_fast_need *trace(struct sc_fast_program *p, const struct sc_fas
 	if (!n || !input)
 		return NULL;
 	switch (n->op) {
+	case SC_FAST_KINDS:
 	case SC_FAST_IDENTITY:
 		return input;
 	case SC_FAST_FIELD:
 		return need_member(p, input, n->name);
+	case SC_FAST_HAS:
+		need_member(p, input, n->name);
+		return NULL;
+	case SC_FAST_BIND:
+		need_whole(trace(p, n->left, input));
+		return trace(p, n->right, input);
+	case SC_FAST_TRY:
+		return trace(p, n->left, input);
+	case SC_FAST_ANY:
+	case SC_FAST_ALL:
+		trace(p, n->right, trace(p, n->left, input));
+		return NULL;
+	case SC_FAST_CALL: /* never runs on the whole input */
+		need_whole(input == p->needs ? NULL : input);
+		return NULL;
 	case SC_FAST_PIPE:
 		return trace(p, n->right, trace(p, n->left, input));
 	case SC_FAST_SELECT: /* whether a value is true follows from its kind */
@@ -47,8 +63,11 @@ static struct sc_fast_need *trace(struct sc_fast_program *p, const struct sc_fas
 		return input;
 	case SC_FAST_LITERAL:
 	case SC_FAST_EMPTY:
+	case SC_FAST_VARIABLE:
+	case SC_FAST_TYPE:
 	case SC_FAST_NOT:
 		return NULL;
+	case SC_FAST_IF:
 	case SC_FAST_OR:
 	case SC_FAST_AND:
 		trace(p, n->left, input);
@@ -57,7 +76,9 @@ static struct sc_fast_need *trace(struct sc_fast_program *p, const struct sc_fas
 	case SC_FAST_COMMA:
 	case SC_FAST_ALTERNATIVE:
 	case SC_FAST_COMPARE:
-	case SC_FAST_SUM:
+	case SC_FAST_ARITHMETIC:
+	case SC_FAST_ARRAY:
+	case SC_FAST_IN:
 		need_whole(trace(p, n->left, input));
 		need_whole(trace(p, n->right, input));
 		return NULL;

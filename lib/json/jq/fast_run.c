@@ -12,37 +12,10 @@
 #define STEPS_MIN 2048
 #define STEPS_PER_BYTE 16
 #define STEPS_MAX (1 << 24)
-#define ADDEND_LEN_MAX 14
 
-static const struct sc_fast_value constants[] = {
-	[SC_JSON_NULL] = { .text = { "null", 4 }, .kind = SC_JSON_NULL },
-	[SC_JSON_FALSE] = { .text = { "false", 5 }, .kind = SC_JSON_FALSE },
-	[SC_JSON_TRUE] = { .text = { "true", 4 }, .kind = SC_JSON_TRUE },
-};
+static const struct sc_fast_value null_value = { .text = { "null", 4 }, .kind = SC_JSON_NULL };
 
 static bool eval(struct sc_fast *f, const struct sc_fast_node *n, uint32_t input);
-
-static inline bool push(struct sc_fast *f, uint32_t value)
-{
-	if (SC_ARRAY_RESERVE(f->stack, f->stack_cap, f->top + 1) < 0)
-		return false;
-	f->stack[f->top++] = value;
-	return true;
-}
-
-/* V must not point into f->values. */
-static inline bool push_new(struct sc_fast *f, const struct sc_fast_value *v)
-{
-	if (f->count == f->cap && !sc_fast_grow(f))
-		return false;
-	f->values[f->count] = *v;
-	return push(f, (uint32_t)f->count++);
-}
-
-static bool push_bool(struct sc_fast *f, bool value)
-{
-	return push_new(f, &constants[value ? SC_JSON_TRUE : SC_JSON_FALSE]);
-}
 
 static bool is_true(const struct sc_fast *f, uint32_t value)
 {
@@ -97,8 +70,8 @@ static bool eval_lookup(struct sc_fast *f, const struct sc_fast_node *n,
 	else if (n->op == SC_FAST_INDEX && v->kind == SC_JSON_ARRAY)
 		found = find_element(f, v->first, n->index);
 	else if (v->kind != SC_JSON_NULL)
-		return n->optional;
-	return found ? push(f, found) : push_new(f, &constants[SC_JSON_NULL]);
+		return n->optional || sc_fast_raise(f);
+	return found ? sc_fast_push(f, found) : sc_fast_push_new(f, &null_value);
 }
 
 static bool eval_iterate(struct sc_fast *f, const struct sc_fast_node *n,
@@ -113,70 +86,39 @@ static bool eval_iterate(struct sc_fast *f, const struct sc_fast_node *n,
 		if (v->kind == SC_JSON_OBJECT &&
 		    (child->key_escaped || find_member(f, child->next, child->key)))
 			return false;
-		if (!sc_fast_spend(f, 0) || !push(f, i))
+		if (!sc_fast_spend(f, 0) || !sc_fast_push(f, i))
 			return false;
 	}
 	return true;
 }
 
-static bool eval_tonumber(struct sc_fast *f, uint32_t input)
+static bool eval_has(struct sc_fast *f, const struct sc_fast_node *n, const struct sc_fast_value *v)
 {
-	const struct sc_fast_value *v = &f->values[input];
-	struct sc_fast_value number = { .origin = SC_FAST_CONVERTED };
-	struct sc_json json;
-
-	if (sc_fast_is_number(v->kind))
-		return push(f, input);
-	if (v->kind != SC_JSON_STRING || !sc_fast_spend(f, v->text.len) ||
-	    sc_json_scan(sc_fast_unquote(v->text), &json, NULL) < 0)
-		return false;
-	number.kind = json.kind;
-	number.text = json.text;
-	return sc_fast_is_number(json.kind) && push_new(f, &number);
+	if (v->kind != SC_JSON_OBJECT && v->kind != SC_JSON_NULL)
+		return sc_fast_raise(f);
+	return sc_fast_push_bool(f, find_member(f, v->first, n->name));
 }
 
-static bool push_integer(struct sc_fast *f, int64_t value)
+static bool eval_builtin(struct sc_fast *f, const struct sc_fast_node *n, uint32_t input)
 {
-	struct sc_fast_value number = { .kind = SC_JSON_INTEGER };
-	char *digits = f->digits + f->digits_len;
+	uint32_t arg = input;
 
-	if (sizeof(f->digits) - f->digits_len < 20)
+	if (n->left && !eval_one(f, n->left, input, &arg))
 		return false;
-	number.text = sc_span(digits, sc_i64_digits(digits, value));
-	f->digits_len += number.text.len;
-	return push_new(f, &number);
+	return sc_fast_push_builtin(f, n->builtin, input, arg);
 }
 
-static bool eval_fromdate_us(struct sc_fast *f, const struct sc_fast_value *v)
+static bool eval_try(struct sc_fast *f, const struct sc_fast_node *n, uint32_t input)
 {
-	int64_t us;
+	size_t base = f->top;
 
-	return v->kind == SC_JSON_STRING && sc_jq_parse_time(sc_fast_unquote(v->text), &us) &&
-	       push_integer(f, us);
-}
-
-/* Only short integers, whose sum libjq neither rounds nor prints with an exponent or as -0. */
-static bool eval_addend(struct sc_fast *f, const struct sc_fast_node *n, uint32_t input,
-			int64_t *ret_addend)
-{
-	const struct sc_fast_value *v;
-	uint32_t value;
-
-	if (!eval_one(f, n, input, &value))
+	if (eval(f, n->left, input))
+		return true;
+	if (!f->raised || !n->catches || f->forked)
 		return false;
-	v = &f->values[value];
-	if (v->kind != SC_JSON_INTEGER || v->text.len > ADDEND_LEN_MAX || sc_span_is(v->text, "-0"))
-		return false;
-	return sc_i64_parse(v->text, ret_addend);
-}
-
-static bool eval_sum(struct sc_fast *f, const struct sc_fast_node *n, uint32_t input)
-{
-	int64_t left, right;
-
-	if (!eval_addend(f, n->left, input, &left) || !eval_addend(f, n->right, input, &right))
-		return false;
-	return push_integer(f, n->subtracts ? left - right : left + right);
+	f->raised = false;
+	f->top = base;
+	return !n->right || eval(f, n->right, input);
 }
 
 /* Replaces the results from BASE with a container of copies. MEMBER has the keys of an object. */
@@ -201,7 +143,7 @@ static bool construct(struct sc_fast *f, size_t base, enum sc_json_kind kind,
 		}
 	}
 	f->top = base;
-	return push_new(f, &container);
+	return sc_fast_push_new(f, &container);
 }
 
 static bool eval_object(struct sc_fast *f, const struct sc_fast_node *n, uint32_t input)
@@ -210,50 +152,18 @@ static bool eval_object(struct sc_fast *f, const struct sc_fast_node *n, uint32_
 	uint32_t value;
 
 	for (const struct sc_fast_node *member = n->right; member; member = member->right)
-		if (!eval_one(f, member->left, input, &value) || !push(f, value))
+		if (!eval_one(f, member->left, input, &value) || !sc_fast_push(f, value))
 			return false;
 	return construct(f, base, SC_JSON_OBJECT, n->right);
 }
 
-static bool eval_pipe(struct sc_fast *f, const struct sc_fast_node *n, uint32_t input)
+/* Removes the operands from BASE to END, below the results. */
+static inline bool drop_operands(struct sc_fast *f, size_t base, size_t end)
 {
-	size_t base = f->top, end;
-
-	if (!eval(f, n->left, input))
-		return false;
-	end = f->top;
-	for (size_t i = base; i < end; i++)
-		if (!eval(f, n->right, f->stack[i]))
-			return false;
 	for (size_t i = end; i < f->top; i++, f->budget--)
 		f->stack[base++] = f->stack[i];
 	f->top = base;
 	return true;
-}
-
-/* For each true result of the operand, "select" yields its input and "//" yields that result. */
-static bool eval_true_results(struct sc_fast *f, const struct sc_fast_node *n, uint32_t input)
-{
-	size_t kept = f->top;
-
-	if (!eval(f, n->left, input))
-		return false;
-	for (size_t i = kept; i < f->top; i++)
-		if (is_true(f, f->stack[i]))
-			f->stack[kept++] = n->op == SC_FAST_SELECT ? input : f->stack[i];
-	f->top = kept;
-	return true;
-}
-
-static bool eval_logic(struct sc_fast *f, const struct sc_fast_node *n, uint32_t input)
-{
-	uint32_t value;
-
-	if (!eval_one(f, n->left, input, &value))
-		return false;
-	if (is_true(f, value) == (n->op == SC_FAST_AND) && !eval_one(f, n->right, input, &value))
-		return false;
-	return push_bool(f, is_true(f, value));
 }
 
 /* A shortcut for a path such as .a.b whose members all exist. 0 in any other case. */
@@ -270,29 +180,173 @@ static uint32_t find_path(struct sc_fast *f, const struct sc_fast_node *n, uint3
 	return find_member(f, f->values[input].first, n->name);
 }
 
+static bool eval_pipe(struct sc_fast *f, const struct sc_fast_node *n, uint32_t input)
+{
+	size_t base = f->top, end;
+
+	if (!eval(f, n->left, input))
+		return false;
+	if (f->top == base + 1)
+		return eval(f, n->right, f->stack[--f->top]);
+	end = f->top;
+	for (size_t i = base; i < end; i++)
+		if (!eval(f, n->right, f->stack[i]))
+			return false;
+	return drop_operands(f, base, end);
+}
+
+/* For each true result of the operand, "select" yields its input and "//" yields that result. */
+static bool eval_true_results(struct sc_fast *f, const struct sc_fast_node *n, uint32_t input)
+{
+	size_t kept = f->top;
+
+	if (!eval(f, n->left, input))
+		return false;
+	for (size_t i = kept; i < f->top; i++)
+		if (is_true(f, f->stack[i]))
+			f->stack[kept++] = n->op == SC_FAST_SELECT ? input : f->stack[i];
+	f->top = kept;
+	return true;
+}
+
+/* Continues "as", "if", "and" or "or" after the result VALUE of the left operand. */
+static bool eval_branch(struct sc_fast *f, const struct sc_fast_node *n, uint32_t input,
+			uint32_t value)
+{
+	const bool left = is_true(f, value);
+	size_t base = f->top, end;
+
+	if (n->op == SC_FAST_BIND) {
+		f->variables[n->slot] = value;
+		return eval(f, n->right, input);
+	}
+	if (n->op == SC_FAST_IF)
+		return eval(f, left ? n->right->left : n->right->right, input);
+	if (left == (n->op == SC_FAST_OR))
+		return sc_fast_push_bool(f, left);
+	if (!eval(f, n->right, input))
+		return false;
+	for (end = f->top, f->top = base; f->top < end;)
+		if (!sc_fast_push_bool(f, is_true(f, f->stack[f->top])))
+			return false;
+	return true;
+}
+
+static bool eval_branches(struct sc_fast *f, const struct sc_fast_node *n, uint32_t input)
+{
+	size_t base = f->top, end;
+
+	if (!eval(f, n->left, input))
+		return false;
+	end = f->top;
+	for (size_t i = base; i < end; i++)
+		if (!eval_branch(f, n, input, f->stack[i]))
+			return false;
+	return drop_operands(f, base, end);
+}
+
+/* Applies the operator ORDERS. */
+static inline bool compare(struct sc_fast *f, const struct sc_fast_value *a,
+			   const struct sc_fast_value *b, unsigned orders, bool *ret_holds)
+{
+	bool are_plain_strings = a->kind == SC_JSON_STRING && b->kind == SC_JSON_STRING &&
+				 !a->escaped && !b->escaped;
+	unsigned order;
+
+	if (are_plain_strings && orders == SC_FAST_EQUAL) {
+		*ret_holds = a->text.data[1] == b->text.data[1] && sc_span_equal(a->text, b->text);
+		return sc_fast_spend(f, b->text.len);
+	}
+	if (a->kind != b->kind && !f->misled)
+		f->misled = sc_fast_misleads(a, b, orders);
+	order = sc_fast_compare(a, b);
+	*ret_holds = order & orders;
+	return order && sc_fast_spend(f, a->text.len + b->text.len);
+}
+
 static bool push_comparison(struct sc_fast *f, const struct sc_fast_node *n,
 			    const struct sc_fast_value *a, const struct sc_fast_value *b)
 {
-	unsigned order = sc_fast_compare(a, b);
+	bool holds;
 
-	return order && sc_fast_spend(f, a->text.len + b->text.len) &&
-	       push_bool(f, order & n->orders);
+	return compare(f, a, b, n->orders, &holds) && sc_fast_push_bool(f, holds);
 }
 
-/* The left operand may have any number of results, as in .tags[] == "a" or .a? == 1. */
+static bool push_binary(struct sc_fast *f, const struct sc_fast_node *n, uint32_t a, uint32_t b)
+{
+	if (n->op == SC_FAST_COMPARE)
+		return push_comparison(f, n, &f->values[a], &f->values[b]);
+	return sc_fast_push_arithmetic(f, n->symbol, a, b);
+}
+
+/* One result for each pair of operands. As in jq, the right operand is the outer loop. */
+static bool eval_binary(struct sc_fast *f, const struct sc_fast_node *n, uint32_t input)
+{
+	size_t base = f->top, middle, end;
+
+	if (!eval(f, n->right, input))
+		return false;
+	middle = f->top;
+	if (middle > base && !eval(f, n->left, input))
+		return false;
+	end = f->top;
+	for (size_t right = base; right < middle; right++)
+		for (size_t left = middle; left < end; left++)
+			if (!push_binary(f, n, f->stack[left], f->stack[right]))
+				return false;
+	return drop_operands(f, base, end);
+}
+
 static bool eval_compare(struct sc_fast *f, const struct sc_fast_node *n, uint32_t input)
 {
-	size_t base = f->top, end;
-	uint32_t left = n->right->op == SC_FAST_LITERAL ? find_path(f, n->left, input) : 0, right;
+	uint32_t left = n->right->op == SC_FAST_LITERAL ? find_path(f, n->left, input) : 0;
 
 	if (left)
 		return push_comparison(f, n, &f->values[left], &n->right->literal);
-	if (!eval_one(f, n->right, input, &right) || !eval(f, n->left, input))
-		return false;
-	for (end = f->top, f->top = base; f->top < end;)
-		if (!push_comparison(f, n, &f->values[f->stack[f->top]], &f->values[right]))
+	return eval_binary(f, n, input);
+}
+
+static bool find_literal(struct sc_fast *f, const struct sc_fast_node *list, uint32_t value,
+			 bool *found)
+{
+	for (; list && !*found; list = list->right) {
+		const struct sc_fast_node *item = list->op == SC_FAST_COMMA ? list->left : list;
+
+		if (!compare(f, &f->values[value], &item->literal, SC_FAST_EQUAL, found))
 			return false;
+	}
 	return true;
+}
+
+/* Sets *DECIDED if VALUE makes IN or "any" true, or "all" false. */
+static bool try_candidate(struct sc_fast *f, const struct sc_fast_node *n, uint32_t value,
+			  bool *decided)
+{
+	size_t base = f->top;
+
+	if (n->op == SC_FAST_IN)
+		return find_literal(f, n->right, value, decided);
+	/* libjq versions disagree on several results, and for "all" on none. */
+	if (!eval(f, n->right, value) || f->top > base + 1)
+		return false;
+	if (f->top == base)
+		return n->op == SC_FAST_ANY;
+	*decided = is_true(f, f->stack[--f->top]) == (n->op == SC_FAST_ANY);
+	return true;
+}
+
+static bool eval_quantifier(struct sc_fast *f, const struct sc_fast_node *n, uint32_t input)
+{
+	size_t base = f->top;
+	bool decided = false;
+
+	if (!eval(f, n->left, input))
+		return false;
+	for (size_t i = base; i < f->top && !decided; i++)
+		if (!try_candidate(f, n, f->stack[i], &decided))
+			return false;
+	f->top = base;
+	return sc_fast_push_bool(f, decided != (n->op == SC_FAST_ALL));
 }
 
 static bool eval(struct sc_fast *f, const struct sc_fast_node *n, uint32_t input)
@@ -303,9 +357,9 @@ static bool eval(struct sc_fast *f, const struct sc_fast_node *n, uint32_t input
 		return false;
 	switch (n->op) {
 	case SC_FAST_IDENTITY:
-		return push(f, input);
+		return sc_fast_push(f, input);
 	case SC_FAST_LITERAL:
-		return push_new(f, &n->literal);
+		return sc_fast_push_new(f, &n->literal);
 	case SC_FAST_FIELD:
 	case SC_FAST_INDEX:
 		return eval_lookup(f, n, &f->values[input]);
@@ -314,11 +368,25 @@ static bool eval(struct sc_fast *f, const struct sc_fast_node *n, uint32_t input
 	case SC_FAST_EMPTY:
 		return true;
 	case SC_FAST_NOT:
-		return push_bool(f, !is_true(f, input));
-	case SC_FAST_TONUMBER:
-		return eval_tonumber(f, input);
-	case SC_FAST_FROMDATE_US:
-		return eval_fromdate_us(f, &f->values[input]);
+		return sc_fast_push_bool(f, !is_true(f, input));
+	case SC_FAST_VARIABLE:
+		return sc_fast_push(f, f->variables[n->slot]);
+	case SC_FAST_TYPE:
+		return sc_fast_push_type(f, f->values[input].kind);
+	case SC_FAST_KINDS:
+		return !(n->kinds & 1u << f->values[input].kind) || sc_fast_push(f, input);
+	case SC_FAST_HAS:
+		return eval_has(f, n, &f->values[input]);
+	case SC_FAST_BUILTIN:
+		return eval_builtin(f, n, input);
+	case SC_FAST_CALL:
+		return sc_fast_search(f, &n->call, input) || sc_fast_call(f, n, input);
+	case SC_FAST_TRY:
+		return eval_try(f, n, input);
+	case SC_FAST_IN:
+	case SC_FAST_ANY:
+	case SC_FAST_ALL:
+		return eval_quantifier(f, n, input);
 	case SC_FAST_SELECT:
 		return eval_true_results(f, n, input);
 	case SC_FAST_ARRAY:
@@ -335,11 +403,13 @@ static bool eval(struct sc_fast *f, const struct sc_fast_node *n, uint32_t input
 		       (f->top > base || eval(f, n->right, input));
 	case SC_FAST_OR:
 	case SC_FAST_AND:
-		return eval_logic(f, n, input);
+	case SC_FAST_BIND:
+	case SC_FAST_IF:
+		return eval_branches(f, n, input);
 	case SC_FAST_COMPARE:
 		return eval_compare(f, n, input);
-	case SC_FAST_SUM:
-		return eval_sum(f, n, input);
+	case SC_FAST_ARITHMETIC:
+		return eval_binary(f, n, input);
 	case SC_FAST_MEMBER:
 		break;
 	}
@@ -357,7 +427,8 @@ static enum sc_jq_sort sort_of(const struct sc_fast_value *v, const struct sc_fa
 
 static void reset(struct sc_fast *f, struct sc_span text)
 {
-	f->top = f->digits_len = 0;
+	f->top = f->scratch_len = 0;
+	f->raised = f->forked = f->deferred = f->may_call = false;
 	f->budget = STEPS_MIN + STEPS_PER_BYTE * (int64_t)text.len;
 	if (f->budget > STEPS_MAX)
 		f->budget = STEPS_MAX;
@@ -370,6 +441,7 @@ enum sc_jq_verdict sc_fast_test(struct sc_fast *f, const struct sc_fast_program 
 	size_t result_bytes = 0;
 
 	reset(f, text);
+	f->may_call = true;
 	if (!sc_fast_read_needed(f, program, text) || sc_fast_is_number(f->values[0].kind) ||
 	    !eval(f, program->root, 0))
 		return SC_JQ_UNDECIDED;
@@ -378,6 +450,7 @@ enum sc_jq_verdict sc_fast_test(struct sc_fast *f, const struct sc_fast_program 
 
 		/* A result that cannot be printed is an error, even in a condition. */
 		result_bytes += v->text.len ? v->text.len : text.len;
+		f->deferred = v->origin != SC_FAST_COPIED && !f->calls;
 		if (v->origin != SC_FAST_COPIED || result_bytes > SC_JQ_RESULTS_MAX)
 			return SC_JQ_UNDECIDED;
 		keep |= sc_fast_is_true(v->kind);
@@ -409,6 +482,7 @@ bool sc_fast_run(struct sc_fast *f, const struct sc_fast_node *root, struct sc_s
 
 void sc_fast_done(struct sc_fast *f)
 {
+	sc_fast_calls_free(f->calls);
 	free(f->values);
 	free(f->stack);
 }

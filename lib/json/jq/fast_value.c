@@ -4,6 +4,7 @@
 #include "base/sys.h"
 #include "json/jq/fast_internal.h"
 #include "json/number_internal.h"
+#include "json/real.h"
 #include "json/scan_internal.h"
 
 #define VALUES_MAX (1u << 20)
@@ -14,6 +15,7 @@ bool sc_fast_grow(struct sc_fast *f)
 {
 	size_t max = f->small ? SMALL_VALUES_MAX : VALUES_MAX;
 
+	f->deferred |= f->count >= max;
 	return f->count < max && SC_ARRAY_RESERVE(f->values, f->cap, f->count + 1) == 0;
 }
 
@@ -123,6 +125,14 @@ bool sc_fast_read(struct sc_fast *f, struct sc_span text)
 	return !f->values[0].next;
 }
 
+bool sc_fast_read_list(struct sc_fast *f, struct sc_span text)
+{
+	struct sc_scan s;
+
+	sc_scan_init(&s, text);
+	return read_values(f, &s, s.start, false) == s.end;
+}
+
 static const struct sc_fast_need *need_of(const struct sc_fast_need *object,
 					  const struct sc_fast_value *member)
 {
@@ -205,12 +215,68 @@ static unsigned compare_escaped(struct sc_span a, struct sc_span b)
 	return order;
 }
 
+bool sc_fast_real(const struct sc_fast_value *v, double *ret_real)
+{
+	const int64_t always_exact = 1000000000000000; /* up to 15 digits */
+	struct sc_real_plain plain = { 0 };
+
+	if (v->origin == SC_FAST_COMPUTED) {
+		*ret_real = v->real;
+		return true;
+	}
+	if (!sc_fast_is_number(v->kind))
+		return false;
+	if (sc_real_scan(v->text, &plain) == v->text.len && plain.mantissa < always_exact)
+		sc_real_divide(&plain, ret_real);
+	else if (!sc_number_exact(v->text, ret_real) || fabs(*ret_real) >= SC_JQ_BIG)
+		return false;
+	return *ret_real != 0 || !signbit(*ret_real); /* versions differ on the literal -0 */
+}
+
+static unsigned compare_reals(const struct sc_fast_value *a, const struct sc_fast_value *b)
+{
+	double x, y;
+
+	return sc_fast_real(a, &x) && sc_fast_real(b, &y) ? order_of((x > y) - (x < y)) : 0;
+}
+
+bool sc_fast_misleads(const struct sc_fast_value *a, const struct sc_fast_value *b, unsigned orders)
+{
+	const struct sc_fast_value *string = a->kind == SC_JSON_STRING ? a : b;
+	const struct sc_fast_value *number = string == a ? b : a;
+	bool tests_equality = !(orders & SC_FAST_LESS) == !(orders & SC_FAST_GREATER);
+	struct sc_fast_value quoted;
+
+	if (string->kind != SC_JSON_STRING || !sc_fast_is_number(number->kind) ||
+	    !sc_fast_convert(string, &quoted))
+		return false;
+	return !tests_equality || sc_fast_compare(&quoted, number) == SC_FAST_EQUAL;
+}
+
+bool sc_fast_convert(const struct sc_fast_value *string, struct sc_fast_value *ret_number)
+{
+	struct sc_span text = sc_fast_unquote(string->text);
+	enum sc_json_kind kind = SC_JSON_NUMBER;
+	struct sc_scan s;
+
+	sc_scan_init(&s, text);
+	if (!text.len || sc_scan_number(&s, s.start, &kind) != s.end)
+		return false;
+	*ret_number =
+		(struct sc_fast_value){ .text = text, .kind = kind, .origin = SC_FAST_CONVERTED };
+	return true;
+}
+
 unsigned sc_fast_compare(const struct sc_fast_value *a, const struct sc_fast_value *b)
 {
 	/* Exact numbers are ordered like their doubles, and the guards compare others by digits. */
 	if (sc_fast_is_number(a->kind) && sc_fast_is_number(b->kind)) {
-		struct sc_decimal x = sc_decimal(a->text), y = sc_decimal(b->text);
+		struct sc_decimal x, y;
 
+		if (a->origin == SC_FAST_COMPUTED || b->origin == SC_FAST_COMPUTED)
+			return compare_reals(a, b);
+		x = sc_decimal(a->text);
+		y = sc_decimal(b->text);
 		return order_of(sc_decimal_cmp(&x, &y));
 	}
 	if (a->kind != b->kind) /* the kinds are declared in jq's order */
@@ -286,6 +352,10 @@ bool sc_fast_print(struct sc_fast *f, const struct sc_fast_value *v, struct sc_j
 		return trim_number(v).len == v->text.len && put(run, v->text);
 	case SC_FAST_CONVERTED:
 		return print_converted(v, run);
+	case SC_FAST_COMPUTED:
+		return sc_jq_print(run, jv_number(v->real), &run->results, NULL) == 0;
+	case SC_FAST_UNPRINTABLE:
+		return false;
 	case SC_FAST_CONSTRUCTED:
 		return print_constructed(f, v, run);
 	default:

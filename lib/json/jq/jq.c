@@ -2,17 +2,30 @@
 #include "json/jq/jq.h"
 
 #include <errno.h>
+#include <pthread.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "base/file.h"
 #include "cli/watchdog.h"
+#include "json/jq/condition.h"
 #include "json/jq/fast_internal.h"
 
 #define COMPILING "cannot compile jq program"
 #define RUNNING "cannot run jq program"
 #define PROGRAM_MAX (4u << 20)
+#define ENGINE_ROWS_MIN 500           /* compiling an engine does not pay for a few odd rows */
+#define ENGINE_RESULTS_MAX (1u << 20) /* there is an engine for each core */
+
+/*
+ * Separate states of libjq can run in parallel, provided that they share no jv. Compiling shares the
+ * list of builtins, and may call getpwuid.
+ */
+static pthread_mutex_t compile_lock = PTHREAD_MUTEX_INITIALIZER;
+static pthread_mutex_t testers_lock = PTHREAD_MUTEX_INITIALIZER;
 
 struct sc_jq {
 	jq_state *plain;     /* as jq has it, but for tonumber and fromjson */
@@ -23,13 +36,19 @@ struct sc_jq {
 	char *source;
 	struct sc_bytes rewritten;
 	char path[120];
-	bool use_fast_path;
+	bool use_fast_path, is_pure, is_engine;
+	void (*warn)(const struct sc_err *warning);
+	atomic_bool warned;
+	struct sc_jq_tester *idle_testers;
 	struct sc_fast_program program;
 	struct sc_fast fast;
 };
 
 struct sc_jq_tester {
-	const struct sc_fast_program *program;
+	struct sc_jq *jq;
+	struct sc_jq *engine; /* NULL if the program is not pure */
+	uint64_t rows_for_libjq;
+	struct sc_jq_tester *next;
 	struct sc_fast fast;
 };
 
@@ -94,7 +113,9 @@ static jv probe(void)
 
 	if (asked)
 		return jv_copy(known);
-	state = compile("builtins, ([.[0]] | {a: .[0]} | . as $x | $x.a), (.[0] + 0)", &words);
+	state = compile("builtins, ([.[0]] | {a: .[0]} | . as $x | $x.a), (.[0] + 0),"
+			" (\"a\" | test(\"a\"))",
+			&words);
 	if (!state)
 		return jv_invalid();
 	number.size = 77;
@@ -102,6 +123,7 @@ static jv probe(void)
 	known = jq_next(state);
 	copied = jq_next(state);
 	computed = jq_next(state);
+	jv_free(jq_next(state)); /* Oniguruma initializes itself on first use, without a lock */
 	sc_jq_keeps_size = jv_get_kind(copied) == JV_KIND_NUMBER && copied.size == 77 &&
 			   jv_get_kind(computed) == JV_KIND_NUMBER && computed.size == 0;
 	jv_free(copied);
@@ -141,7 +163,7 @@ static int refuse_program(const char *program, const struct words *combined, str
 	return SC_E_CONFIG;
 }
 
-static int compile_both(struct sc_jq *jq, struct sc_err *err)
+static int compile_states(struct sc_jq *jq, bool both, struct sc_err *err)
 {
 	struct words words = { "" };
 	jv builtins = probe();
@@ -153,14 +175,34 @@ static int compile_both(struct sc_jq *jq, struct sc_err *err)
 	}
 	if (!jq->plain)
 		jq->plain = compile_with(builtins, false, &jq->rewritten, &words);
-	if (jq->plain)
+	if (jq->plain && both)
 		jq->careful = compile_with(builtins, true, &jq->rewritten, &words);
 	jv_free(builtins);
-	if (!jq->careful)
+	if (!jq->plain || (both && !jq->careful))
 		return refuse_program(jq->source, &words, err);
 	sc_jq_attach(jq->plain, &jq->run);
-	sc_jq_attach(jq->careful, &jq->run);
+	if (both)
+		sc_jq_attach(jq->careful, &jq->run);
 	return 0;
+}
+
+static int compile_locked(struct sc_jq *jq, bool both, struct sc_err *err)
+{
+	int rc;
+
+	pthread_mutex_lock(&compile_lock);
+	rc = compile_states(jq, both, err);
+	pthread_mutex_unlock(&compile_lock);
+	return rc;
+}
+
+static bool has_home_library(void)
+{
+	const char *home = getenv("HOME");
+	char path[4096];
+
+	return home && snprintf(path, sizeof(path), "%s/.jq", home) < (int)sizeof(path) &&
+	       access(path, F_OK) == 0;
 }
 
 /*
@@ -170,12 +212,8 @@ static int compile_both(struct sc_jq *jq, struct sc_err *err)
 static char *hide_home(void)
 {
 	const char *home = getenv("HOME");
-	char path[4096], *old;
+	char *old = home && has_home_library() ? strdup(home) : NULL;
 
-	if (!home || snprintf(path, sizeof(path), "%s/.jq", home) >= (int)sizeof(path) ||
-	    access(path, F_OK) < 0)
-		return NULL;
-	old = strdup(home);
 	if (old)
 		unsetenv("HOME");
 	return old;
@@ -188,7 +226,7 @@ static char *hide_home(void)
 static int prepare_libjq(struct sc_jq *jq, bool needed, struct sc_err *err)
 {
 	char *home = hide_home();
-	int rc = needed || home ? compile_both(jq, err) : 0;
+	int rc = needed || home ? compile_locked(jq, true, err) : 0;
 
 	if (home)
 		setenv("HOME", home, 1);
@@ -196,22 +234,67 @@ static int prepare_libjq(struct sc_jq *jq, bool needed, struct sc_err *err)
 	return rc;
 }
 
+/* Compiles the state for a run, unless that is done. */
+static int require_state(struct sc_jq *jq, bool careful, struct sc_err *err)
+{
+	if (jq->careful || (jq->is_engine && jq->plain && !careful))
+		return 0;
+	if (!jq->is_engine)
+		return prepare_libjq(jq, true, err);
+	return has_home_library() ? SC_E_CONFIG : compile_locked(jq, careful, err);
+}
+
+static void describe_path(struct sc_jq *jq, const char *text, struct sc_span code)
+{
+	size_t len = MIN(strcspn(code.data, "\r\n"), code.len);
+
+	len = sc_utf8_valid_len(sc_span(code.data, MIN(len, 24)));
+	snprintf(jq->path, sizeof(jq->path), "%s '%.*s%s'", text, (int)len, code.data,
+		 len < code.len ? "..." : "");
+}
+
 static void choose_path(struct sc_jq *jq)
 {
 	const char *rest = sc_fast_parse(&jq->program, jq->source);
-	size_t len;
+	const struct sc_fast_call *call;
 
 	jq->use_fast_path = !rest;
-	if (!rest) {
-		sc_fast_find_needs(&jq->program);
-		snprintf(jq->path, sizeof(jq->path), "uses the fast path");
+	jq->is_pure = sc_jq_is_pure(sc_span_str(jq->source));
+	if (rest) {
+		describe_path(jq, "uses libjq: the fast path does not support the expression at",
+			      sc_span_str(rest));
 		return;
 	}
-	len = strcspn(rest, "\r\n");
-	len = sc_utf8_valid_len(sc_span(rest, len < 24 ? len : 24));
-	snprintf(jq->path, sizeof(jq->path),
-		 "uses libjq: the fast path does not support the expression at '%.*s%s'", (int)len,
-		 rest, rest[len] ? "..." : "");
+	sc_fast_find_needs(&jq->program);
+	jq->fast.calls = sc_fast_calls_new(&jq->program, has_home_library());
+	call = sc_fast_first_call(&jq->program);
+	if (call)
+		describe_path(jq, "uses libjq for the rows that reach", call->source);
+	else
+		snprintf(jq->path, sizeof(jq->path), "uses the fast path");
+}
+
+/* Fills a zeroed JQ. */
+static int load(struct sc_jq *jq, const char *program, struct sc_err *err)
+{
+	sc_jq_run_init(&jq->run);
+	sc_bytes_init(&jq->rewritten, PROGRAM_MAX);
+	jq->source = sc_span_dup(sc_span_str(program));
+	return jq->source ? sc_jq_rewrite(program, &jq->rewritten, &jq->always_careful, err)
+			  : sc_err_nomem(err, COMPILING);
+}
+
+struct sc_jq *sc_jq_engine_new(const char *program, bool now)
+{
+	struct sc_jq *jq = sc_calloc(1, sizeof(*jq));
+
+	if (!jq || load(jq, program, NULL) < 0 || (now && prepare_libjq(jq, true, NULL) < 0)) {
+		sc_jq_free(jq);
+		return NULL;
+	}
+	jq->is_engine = true;
+	jq->run.results.max = ENGINE_RESULTS_MAX;
+	return jq;
 }
 
 int sc_jq_compile(const char *program, struct sc_jq **ret_jq, struct sc_err *err)
@@ -225,14 +308,10 @@ int sc_jq_compile(const char *program, struct sc_jq **ret_jq, struct sc_err *err
 	jq = sc_calloc(1, sizeof(*jq));
 	if (!jq)
 		return sc_err_nomem(err, COMPILING);
-	sc_jq_run_init(&jq->run);
-	sc_bytes_init(&jq->rewritten, PROGRAM_MAX);
-	jq->source = sc_span_dup(sc_span_str(program));
-	rc = jq->source ? sc_jq_rewrite(program, &jq->rewritten, &jq->always_careful, err)
-			: sc_err_nomem(err, COMPILING);
+	rc = load(jq, program, err);
 	if (rc == 0) {
 		choose_path(jq);
-		rc = prepare_libjq(jq, !jq->use_fast_path, err);
+		rc = prepare_libjq(jq, !jq->use_fast_path || jq->program.unchecked, err);
 	}
 	if (rc < 0)
 		sc_jq_free(jq);
@@ -245,6 +324,14 @@ void sc_jq_free(struct sc_jq *jq)
 {
 	if (!jq)
 		return;
+	while (jq->idle_testers) {
+		struct sc_jq_tester *tester = jq->idle_testers;
+
+		jq->idle_testers = tester->next;
+		sc_jq_free(tester->engine);
+		sc_fast_done(&tester->fast);
+		free(tester);
+	}
 	if (jq->plain)
 		jq_teardown(&jq->plain);
 	if (jq->careful)
@@ -294,6 +381,7 @@ static int end_of_run(struct sc_jq_run *run, jv last, struct sc_err *err)
 
 	if (jv_get_kind(message) == JV_KIND_NULL)
 		return 0;
+	run->raised = !run->trapped && !run->escalate && !run->no_memory;
 	sc_jq_message(run, message, text, sizeof(text));
 	return sc_err_set(err, SC_E_DATA, RUNNING, "%s", text);
 }
@@ -307,13 +395,15 @@ static void cancel_run(void *state)
 
 static int run_once(struct sc_jq *jq, bool careful, const struct sc_json *value, struct sc_err *err)
 {
+	int rc = require_state(jq, careful, err);
 	jq_state *state = careful ? jq->careful : jq->plain;
 	struct sc_jq_run *run = &jq->run;
 	jv input, result;
 	bool cancelled;
-	int rc = 0;
 
 	sc_jq_run_clear(run);
+	if (rc < 0)
+		return rc;
 	run->careful = careful;
 	input = sc_jq_build(run, value, true);
 	if (run->escalate || run->no_memory) {
@@ -358,21 +448,47 @@ static int run_once(struct sc_jq *jq, bool careful, const struct sc_json *value,
 	return rc;
 }
 
+void sc_jq_watch_comparisons(struct sc_jq *jq, void (*warn)(const struct sc_err *warning))
+{
+	if (jq && !jq->warn)
+		jq->warn = warn;
+}
+
+static bool owes_warning(const struct sc_jq *jq, bool misled)
+{
+	return misled && jq->warn && !jq->warned;
+}
+
+static void warn_if_misled(struct sc_jq *jq)
+{
+	struct sc_err warning;
+
+	if (!owes_warning(jq, jq->fast.misled))
+		return;
+	jq->warned = true;
+	sc_err_set(&warning, SC_E_DATA, "the filter compares a quoted number with a number",
+		   "in jq, every string is greater than every number");
+	sc_err_next(&warning, "convert the string, as in '(.price | tonumber) > 100'");
+	jq->warn(&warning);
+}
+
 static int run_program(struct sc_jq *jq, struct sc_span text, struct sc_err *err)
 {
 	struct sc_json value;
+	bool is_done;
 	int rc;
 
+	jq->run.raised = false;
 	if (text.len > INT32_MAX / 4)
 		return sc_err_set(err, SC_E_DATA, RUNNING, "its input of %zu bytes is too long",
 				  text.len);
-	if (jq->use_fast_path && sc_fast_run(&jq->fast, jq->program.root, text, &jq->run)) {
+	is_done = jq->use_fast_path && sc_fast_run(&jq->fast, jq->program.root, text, &jq->run);
+	warn_if_misled(jq);
+	if (is_done) {
 		jq->counts.fast++;
 		return 0;
 	}
 	rc = sc_json_scan(text, &value, err);
-	if (rc == 0 && !jq->careful)
-		rc = prepare_libjq(jq, true, err);
 	if (rc < 0)
 		return rc;
 	jq->counts.libjq++;
@@ -380,6 +496,12 @@ static int run_program(struct sc_jq *jq, struct sc_span text, struct sc_err *err
 		return run_once(jq, true, &value, err);
 	rc = run_once(jq, false, &value, err);
 	return jq->run.escalate ? run_once(jq, true, &value, err) : rc;
+}
+
+int sc_jq_engine_run(struct sc_jq *engine, struct sc_span text, const struct sc_jq_run **ret_run)
+{
+	*ret_run = &engine->run;
+	return run_program(engine, text, NULL);
 }
 
 static struct sc_span result_text(const struct sc_jq *jq, size_t index)
@@ -396,11 +518,15 @@ int sc_jq_map(struct sc_jq *jq, struct sc_span text, sc_jq_emit emit, void *arg,
 	return rc < 0 ? rc : 0;
 }
 
-int sc_jq_filter(struct sc_jq *jq, struct sc_span text, bool *ret_keep, struct sc_err *err)
+static int run_condition(struct sc_jq *jq, struct sc_span text, bool *ret_keep, struct sc_err *err)
 {
 	bool keep = false;
 	int rc = run_program(jq, text, err);
 
+	if (rc == SC_E_DATA && jq->run.raised)
+		sc_err_next(err, "to skip such rows, put ? after the step that fails, as in "
+				 "'.subject.uri? == \"x\"', '.s | startswith(\"b\")?' "
+				 "or '(.n * 2 > 5)?'");
 	if (rc < 0)
 		return rc;
 	for (size_t i = 0; i < jq->run.list_count; i++)
@@ -415,39 +541,94 @@ int sc_jq_filter_stored(struct sc_jq *jq, struct sc_span text, bool *ret_keep, s
 
 	if (jq->use_fast_path)
 		verdict = sc_fast_test(&jq->fast, &jq->program, text);
+	warn_if_misled(jq);
 	if (verdict == SC_JQ_UNDECIDED)
-		return sc_jq_filter(jq, text, ret_keep, err);
+		return run_condition(jq, text, ret_keep, err);
 	jq->counts.fast++;
 	*ret_keep = verdict == SC_JQ_MATCH;
 	return 0;
 }
 
-struct sc_jq_tester *sc_jq_tester_new(const struct sc_jq *jq)
+int sc_jq_filter(struct sc_jq *jq, struct sc_span text, bool *ret_keep, struct sc_err *err)
 {
-	struct sc_jq_tester *tester = jq->use_fast_path ? sc_calloc(1, sizeof(*tester)) : NULL;
+	struct sc_json value;
 
-	if (tester) {
-		tester->program = &jq->program;
-		tester->fast.small = true;
-	}
+	/* Only the test of a stored row passes single values to libjq. */
+	if (jq->fast.calls && sc_json_scan(text, &value, NULL) == 0)
+		return sc_jq_filter_stored(jq, text, ret_keep, err);
+	return run_condition(jq, text, ret_keep, err);
+}
+
+static struct sc_jq_tester *new_tester(struct sc_jq *jq)
+{
+	struct sc_jq_tester *tester = sc_calloc(1, sizeof(*tester));
+
+	if (!tester)
+		return NULL;
+	tester->jq = jq;
+	tester->fast.small = true;
+	if (has_home_library())
+		return tester;
+	if (jq->use_fast_path)
+		tester->fast.calls = sc_fast_calls_new(&jq->program, false);
+	if (jq->is_pure)
+		tester->engine = sc_jq_engine_new(jq->source, false);
 	return tester;
 }
 
-void sc_jq_tester_free(struct sc_jq_tester *tester)
+struct sc_jq_tester *sc_jq_tester_borrow(struct sc_jq *jq)
 {
+	struct sc_jq_tester *tester;
+
+	if (!jq->use_fast_path && !jq->is_pure)
+		return NULL;
+	pthread_mutex_lock(&testers_lock);
+	tester = jq->idle_testers;
 	if (tester)
-		sc_fast_done(&tester->fast);
-	free(tester);
+		jq->idle_testers = tester->next;
+	pthread_mutex_unlock(&testers_lock);
+	return tester ? tester : new_tester(jq);
+}
+
+void sc_jq_tester_return(struct sc_jq_tester *tester)
+{
+	if (!tester)
+		return;
+	pthread_mutex_lock(&testers_lock);
+	tester->next = tester->jq->idle_testers;
+	tester->jq->idle_testers = tester;
+	pthread_mutex_unlock(&testers_lock);
 }
 
 enum sc_jq_verdict sc_jq_test(struct sc_jq_tester *tester, struct sc_span text)
 {
-	return sc_fast_test(&tester->fast, tester->program, text);
+	const struct sc_jq *jq = tester->jq;
+	enum sc_jq_verdict verdict = SC_JQ_UNDECIDED;
+	bool keep = false;
+
+	if (jq->use_fast_path)
+		verdict = sc_fast_test(&tester->fast, &jq->program, text);
+	if (owes_warning(jq, tester->fast.misled)) {
+		tester->fast.misled = false;
+		return SC_JQ_UNDECIDED;
+	}
+	if (verdict != SC_JQ_UNDECIDED || !tester->engine)
+		return verdict;
+	/* The program's own fast path has higher limits, and can print any result. */
+	if (tester->fast.deferred)
+		return SC_JQ_UNDECIDED;
+	if (++tester->rows_for_libjq < ENGINE_ROWS_MIN ||
+	    run_condition(tester->engine, text, &keep, NULL) < 0)
+		return SC_JQ_UNDECIDED;
+	return keep ? SC_JQ_LIBJQ_MATCH : SC_JQ_LIBJQ_MISMATCH;
 }
 
-void sc_jq_count_tested(struct sc_jq *jq, uint64_t rows)
+void sc_jq_count_tested(struct sc_jq *jq, enum sc_jq_verdict verdict, uint64_t rows)
 {
-	jq->counts.fast += rows;
+	if (verdict == SC_JQ_MATCH || verdict == SC_JQ_MISMATCH)
+		jq->counts.fast += rows;
+	else
+		jq->counts.libjq += rows;
 }
 
 int sc_jq_pass(struct sc_jq *jq, struct sc_span text, sc_jq_emit emit, void *arg,
@@ -488,7 +669,11 @@ struct sc_jq_counts sc_jq_counts(const struct sc_jq *jq)
 
 bool sc_jq_may_match(const struct sc_jq *jq, const struct sc_jq_column *columns, size_t count)
 {
-	return !jq->program.root || sc_fast_may_match(jq->program.root, columns, count);
+	bool misled = false;
+
+	if (!jq->program.root || sc_fast_may_match(jq->program.root, columns, count, &misled))
+		return true;
+	return owes_warning(jq, misled); /* a row has to be read for that */
 }
 
 void sc_jq_allow_fast_path(struct sc_jq *jq, bool allow)

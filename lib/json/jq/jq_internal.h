@@ -56,6 +56,7 @@ struct sc_jq_run {
 	bool escalate;    /* met an inexact number without guards: to be done again with them */
 	bool trapped;     /* would have rounded, or called halt_error: fails whatever else it does; `trap` says why */
 	bool rounds;      /* the former */
+	bool raised;      /* ended with an error that "?" would suppress */
 	bool no_memory;
 	char trap[300];
 
@@ -107,6 +108,20 @@ int sc_jq_repairs(struct sc_bytes *out, jv builtins, const char *program);
  * what is refused. */
 int sc_jq_rewrite(const char *program, struct sc_bytes *out, bool *ret_inexact, struct sc_err *err);
 
+/* The first of STOPS outside brackets and strings, or the end of CODE. NULL if that is uncertain. */
+const char *sc_jq_skip_code(const char *code, const char *stops);
+/* Whether CODE, a part of a C string, may run in any thread, and on inputs that are never asked for. */
+bool sc_jq_is_pure(struct sc_span code);
+
+/*
+ * An engine is a program without a fast path, for use by one thread at a time; sc_jq_free frees it.
+ * Unless it compiles NOW, which is only for sc_jq_compile, its runs fail if ~/.jq exists.
+ * NULL if there is no memory.
+ */
+struct sc_jq *sc_jq_engine_new(const char *program, bool now);
+/* As sc_jq_map. *ret_run has the results, even those before an error. */
+int sc_jq_engine_run(struct sc_jq *engine, struct sc_span text, const struct sc_jq_run **ret_run);
+
 /* The input of fromdate_us: a time that starts with YYYY-MM-DD. */
 bool sc_jq_parse_time(struct sc_span text, int64_t *ret_us);
 
@@ -114,6 +129,6 @@ bool sc_jq_parse_time(struct sc_span text, int64_t *ret_us);
 void sc_jq_allow_fast_path(struct sc_jq *jq, bool allow);
 
 /* Does this libjq leave the size of numbers alone? */
-extern bool sc_jq_keeps_size;
+extern _Atomic bool sc_jq_keeps_size;
 
 #endif

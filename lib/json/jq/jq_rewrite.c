@@ -18,7 +18,7 @@
 
 struct words {
 	const char *p;
-	struct sc_bytes *out;
+	struct sc_bytes *out; /* NULL: only read */
 	struct sc_err *err;
 	bool inexact;
 	bool begun;                 /* some word was seen */
@@ -40,7 +40,7 @@ static bool name_goes_on(char c)
 
 static int copy(struct words *w, size_t len)
 {
-	int rc = sc_bytes_put(w->out, w->p, len);
+	int rc = w->out ? sc_bytes_put(w->out, w->p, len) : 0;
 
 	w->p += len;
 	return rc;
@@ -139,6 +139,8 @@ static int number(struct words *w)
 	double value;
 	int rc;
 
+	if (!w->out)
+		return copy(w, len);
 	sc_bytes_init(&json, len + 2);
 	rc = put_literal(&json, w->p, len);
 	if (rc == 0 &&
@@ -245,6 +247,60 @@ int sc_jq_rewrite(const char *program, struct sc_bytes *out, bool *ret_inexact, 
 	return rc;
 }
 
+/* libjq versions disagree on where a comment with CR or a backslash ends. */
+static bool at_ambiguous_comment(const char *p)
+{
+	return *p == '#' && strcspn(p, "\n\r\\") != strcspn(p, "\n");
+}
+
+const char *sc_jq_skip_code(const char *code, const char *stops)
+{
+	struct words w = { .p = code, .begun = true };
+	int depth = 0, rc = 0;
+
+	for (; rc == 0 && *w.p; rc = w.in_string ? string(&w) : word(&w)) {
+		if (!w.in_string && at_ambiguous_comment(w.p))
+			return NULL;
+		if (w.in_string || w.nesting)
+			continue;
+		if (depth == 0 && strchr(stops, *w.p))
+			break;
+		if (strchr("([{", *w.p))
+			depth++;
+		else if (strchr(")]}", *w.p))
+			depth--;
+	}
+	return rc == 0 ? w.p : NULL;
+}
+
+static bool at_impure_word(const char *p)
+{
+	static const char *const prefixes[] = {
+		/* may not end */
+		"def", "range", "repeat", "until", "while", "recurse", "combinations", "jn", "yn",
+		/* may end the whole program without an error */
+		"halt", "error",
+		/* depend on more than the input, or change the C library's state */
+		"now", "input", "$__", "__loc__", "localtime", "strflocaltime", "gamma", "lgamma"
+	};
+
+	for (size_t i = 0; i < SC_COUNT(prefixes); i++)
+		if (strncmp(p, prefixes[i], strlen(prefixes[i])) == 0)
+			return true;
+	return at_ambiguous_comment(p);
+}
+
+bool sc_jq_is_pure(struct sc_span code)
+{
+	struct words w = { .p = code.data, .begun = true };
+	int rc = 0;
+
+	for (; rc == 0 && w.p < code.data + code.len; rc = w.in_string ? string(&w) : word(&w))
+		if (!w.in_string && at_impure_word(w.p))
+			return false;
+	return rc == 0;
+}
+
 static bool is_assignment(const char *program, const char *at)
 {
 	return at > program && at[0] == '=' && at[1] != '=' && !strchr("=!<>|+-*/%", at[-1]);
@@ -252,9 +308,8 @@ static bool is_assignment(const char *program, const char *at)
 
 void sc_jq_check_condition(const char *program, void (*warn)(const struct sc_err *warning))
 {
-	struct sc_bytes unused = { .max = SIZE_MAX / 4 };
 	struct sc_err warning;
-	struct words w = { .p = program ? program : "", .out = &unused, .err = &warning };
+	struct words w = { .p = program ? program : "", .err = &warning };
 	unsigned depth = 0; /* the parentheses around the assignment that are still open */
 	bool assigns = false;
 	int rc = 0;
@@ -269,7 +324,6 @@ void sc_jq_check_condition(const char *program, void (*warn)(const struct sc_err
 		else if (*w.p == '|' && w.open[0] == depth)
 			assigns = false;
 	}
-	sc_bytes_done(&unused);
 	if (rc < 0 || !assigns)
 		return;
 	sc_err_set(&warning, SC_E_CONFIG, "--where has an assignment",

@@ -13,11 +13,11 @@
 #define INDEX_BITS 24
 #define INDEX_MAX ((1u << INDEX_BITS) - 1)
 
-bool sc_jq_keeps_size;
+_Atomic bool sc_jq_keeps_size;
 
 static uint64_t mark_key(void)
 {
-	static uint64_t key;
+	static _Thread_local uint64_t key;
 
 	if (!key) {
 		sc_random(&key, sizeof(key));
@@ -67,6 +67,7 @@ void sc_jq_run_clear(struct sc_jq_run *run)
 		jv_free(run->kept[i].held);
 	run->number_count = run->kept_count = run->list_count = 0;
 	sc_table_done(&run->by_address);
+	run->raised = false;
 	run->careful = run->escalate = run->trapped = run->rounds = run->no_memory = false;
 	jv_free(run->request);
 	run->request = jv_invalid();

@@ -39,15 +39,15 @@ static void record_run(struct sc_jq *jq, struct sc_span row, struct sc_bytes *ou
 /* Invalid JSON only has to be safe. */
 static bool stored_agrees(struct sc_jq *jq, struct sc_span row)
 {
-	struct sc_jq_tester *tester = sc_jq_tester_new(jq);
+	struct sc_jq_tester *tester = sc_jq_tester_borrow(jq);
 	enum sc_jq_verdict verdict = tester ? sc_jq_test(tester, row) : SC_JQ_UNDECIDED;
 	struct sc_json value;
 	bool keep = false;
 
-	sc_jq_tester_free(tester);
+	sc_jq_tester_return(tester);
 	if (verdict == SC_JQ_UNDECIDED || sc_json_scan(row, &value, NULL) < 0)
 		return true;
-	return sc_jq_filter(jq, row, &keep, NULL) == 0 && keep == (verdict == SC_JQ_MATCH);
+	return sc_jq_filter(jq, row, &keep, NULL) == 0 && keep != sc_jq_rejects(verdict);
 }
 
 /* Prints the difference, if there is one. */

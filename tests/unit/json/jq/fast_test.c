@@ -41,8 +41,47 @@ static const char *const *const grammar[128] = {
 	['F'] = CHOICES(".a", ".b", ".ab", ".a.b?", ".a.a?.ab?", ".\"é\"", "(.b | select(.a?))"),
 	['G'] = CHOICES("@F", "@F @C 1", "@F == {}", "@F and @F == 2", "(@F // @F).a?", "@F[]?",
 			"select(@F) | @F", "@F | not"),
+	/* filters (t), with values (v), paths (p), functions (f), tests (b) and calls of libjq (c) */
+	['t'] = CHOICES("@p | @b", "@p | @b?", "(@p | @f | @b)?", "@v @C @v", "@v == (@l, @l)",
+			"@v", "@a", "@a @C @x", "(@a @C @x)?", "(@p | @b?) and @v",
+			"@v or (@p | @b?)", "select(@v) | @t",
+			"if @v then @t elif @p then @l else @v end", "@q(@p[]?; @b?)",
+			"@p | @q(@b)", "@q(@v; @b)", "IN(@v; @l, @l)", "@p | map(@f?)",
+			"(@t)? // @l", "(@t)?", "try (@t)", "try (@p | @b) catch @l @C @v",
+			"(@v) as $x | (@v) as $y | $x.s? @C $y",
+			"(@v) as $x | ((@v) as $x | $x) @C ($x | @c)",
+			"@p as $x | @p | ltrimstr($x)", "1 + @p as $x | $x", "@p | @c | @b",
+			"(@p | @c)? | @f | . @C @l", "(@p | @c | @b)?", "@p[1:]? == @s"),
+	['q'] = CHOICES("any", "all"),
+	['v'] = CHOICES("@p", "@l", "(@p | @f)", "(@p | @f?)", "(@p | @c)?", "(@p, @p)",
+			"(@p + @l)?"),
+	['p'] = CHOICES(".s", ".s", ".n", ".a", ".o", ".o.s", ".a.a", ".a[0]?", ".l", ".l[]",
+			".absent"),
+	['a'] = CHOICES("@x @o @x", "@x @o @x @o @x", "(@x @o @x | @f)"),
+	['x'] = CHOICES(".n", ".n", ".m", "(.q | tonumber)", "(.m, 2)", ".a", "3", "-2", "1.10",
+			"1e3"),
+	['o'] = CHOICES("+", "-", "*", "/", "%"),
+	['s'] = CHOICES("\"a\"", "\"b\"", "\"\"", "\"é\"", "\"1\"", "\"\\n\"", "\"\\/\"",
+			"$ENV.SC_A", "env.SC_A", "$ENV.SC_QUOTE"),
+	['l'] = CHOICES("@s", "@s", "@L", "$ENV.SC_UNSET", "\"string\""),
+	['f'] = CHOICES("type", "length", "tonumber", "tostring", "ascii_downcase", "ascii_upcase",
+			"floor", "ceil", "round", "fabs", "first", "last", "values", "booleans",
+			"numbers", "strings", "arrays", "objects"),
+	['b'] = CHOICES("startswith(@s)", "endswith(@l)", "contains(@l)", "has(\"s\")", "has(@l)",
+			"IN(@l, @l, @l)", "test(\"@r\")", "test(\"@r|@r\"; \"i\")", "(. @C @l)"),
+	['r'] = CHOICES("a", "^a", "b$", "^a b$", "^", "^$", "K", "ss", "a|1", "^.$", "\\\\d+", "é",
+			"("),
+	['c'] = CHOICES("ltrimstr(\"a\")", "split(\" \")[]", "keys", "tojson", "sqrt", "add",
+			".[:1]", "first(1.0)", "\"\\(.))\"", ". as $x | [$x]", "try error catch 1",
+			"(try sqrt catch \"a\")", "(1, error(null))", "(-.)", "(def f: 1; f)",
+			"first(.[]?)"),
+	['u'] = CHOICES("@S", "\"a\"", "\"Ab\"", "\"a b\"", "\"b\\n\"", "\"B\\na\\/\"", "\"ß\"",
+			"\"\\u212a\"", "\"\\\"\""),
+	['n'] = CHOICES("@N", "0", "3", "-7", "2.5", "0.1", "1@D.@D"),
+	['k'] = CHOICES("0", "1", "2", "3", "4", "5", "6", "7"),
 	/* conditions for the statistics */
-	['Q'] = CHOICES(".a @C @L", "@L @C .a", ".a @C @N", ".a", ".a @C .b", "(.a | tonumber)"),
+	['Q'] = CHOICES(".a @C @L", "@L @C .a", ".a @C @N", ".a", ".a @C .b", ".a @C (@L, @L)",
+			"(.a | IN(@L, @L))", "(.a | tonumber)"),
 	['B'] = CHOICES("@Q", "@Q and @Q", "@Q or @Q and @Q", "select(@Q) | @Q", "@Q or @Q | not",
 			"select(@Q) | not"),
 };
@@ -147,6 +186,106 @@ TEST(many_random_programs_agree)
 	compare_programs(2, count ? strtoul(count, NULL, 10) : 120);
 }
 
+/* Compiling is slow, so each program has eight filters, of which the row selects one. */
+TEST(random_filters_agree)
+{
+	const char *wanted = getenv("SC_JQ_PROGRAMS");
+	const size_t count = wanted ? strtoul(wanted, NULL, 10) : 12;
+	struct sc_bytes program;
+	size_t percent = 0;
+
+	setenv("SC_A", "a", 1);
+	setenv("SC_QUOTE", "\"", 1);
+	random_state = 6;
+	sc_bytes_init(&program, TEXT_MAX);
+	for (size_t i = 0; i < count; i++) {
+		generate(&program, "if .k == 0 then (@t) elif .k == 1 then (@t) "
+				   "elif .k == 2 then (@t) elif .k == 3 then (@t) "
+				   "elif .k == 4 then (@t) elif .k == 5 then (@t) "
+				   "elif .k == 6 then (@t) else (@t) end");
+		percent += compare_rows(program.data,
+					"{\"k\":@k,\"s\":@u,\"n\":@n,\"m\":@n,\"q\":\"@n\","
+					"\"a\":@V,\"o\":{\"s\":@u},\"l\":[@u,@u]}",
+					400);
+	}
+	sc_bytes_done(&program);
+	if (percent < 40 * count)
+		FAIL("only %zu%% of the rows ran on the fast path", percent / count);
+}
+
+TEST(common_filters_need_libjq_for_no_whole_row)
+{
+	static const struct {
+		const char *program;
+		bool keep;
+	} cases[] = {
+		{ ".d.s | IN(\"x\", \"Ab\")", true },
+		{ ".d.s == (\"x\", \"y\")", false },
+		{ ".d.s == $ENV.SC_A + \"b\"", true },
+		{ ".d.s | ascii_downcase | startswith(\"a\")", true },
+		{ ".absent | endswith(\"b\")?", false },
+		{ ".d | has(\"p\")", true },
+		{ "(.d.p | tonumber) * .n % 4 == 1", true },
+		{ "(.absent * 2 > 1)? or true", false },
+		{ "any(.l[]; . > 1) and (.l | length) == 2", true },
+		{ ".d.s | test(\"^x|B$\"; \"i\")", true },
+		{ ".d.s[1:] | test(\"^[a-z]+$\")", true },
+		{ ".n == 0 and (def f: f; f)", false },
+	};
+	const struct sc_span row = SC_SPAN(
+		"{\"d\":{\"s\":\"Ab\",\"p\":\"2.5\"},\"n\":2,\"l\":[1,2]}");
+
+	setenv("SC_A", "A", 1);
+	for (size_t i = 0; i < SC_COUNT(cases); i++) {
+		struct sc_jq *jq = compiled(cases[i].program);
+		bool keep = false;
+
+		CHECK_INT(sc_jq_filter(jq, row, &keep, NULL), 0);
+		if (keep != cases[i].keep || sc_jq_counts(jq).libjq)
+			FAIL("%s", cases[i].program);
+		sc_jq_free(jq);
+	}
+}
+
+static enum sc_jq_verdict verdict_after_many_rows(const char *program)
+{
+	struct sc_jq *jq = compiled(program);
+	struct sc_jq_tester *tester = sc_jq_tester_borrow(jq);
+	enum sc_jq_verdict verdict = SC_JQ_UNDECIDED;
+
+	for (int i = 0; tester && i < 1000; i++)
+		verdict = sc_jq_test(tester, SC_SPAN("{\"a\":9007199254740993}"));
+	sc_jq_tester_return(tester);
+	sc_jq_free(jq);
+	return verdict;
+}
+
+TEST(testers_run_only_pure_programs_in_libjq)
+{
+	unsetenv("HOME");
+	CHECK_INT(verdict_after_many_rows("add == 9007199254740993"), SC_JQ_LIBJQ_MATCH);
+	CHECK_INT(verdict_after_many_rows("keys[0] == .now"), SC_JQ_LIBJQ_MISMATCH);
+	CHECK_INT(verdict_after_many_rows(".a * 2"), SC_JQ_UNDECIDED);
+	CHECK_INT(verdict_after_many_rows(".a | \"\\(now)\""), SC_JQ_UNDECIDED);
+}
+
+TEST(cached_calls_keep_their_results_when_the_cache_overflows)
+{
+	struct sc_jq *jq = compiled("(.s | ltrimstr(\"x\") | tonumber) == .n");
+
+	for (int i = 0; i < 20000; i++) {
+		const size_t n = below(8000);
+		bool keep = false;
+		char row[80];
+
+		snprintf(row, sizeof(row), "{\"s\":\"x%zu\",\"n\":%zu}", n, n);
+		CHECK_INT(sc_jq_filter(jq, sc_span_str(row), &keep, NULL), 0);
+		CHECK(keep);
+	}
+	CHECK_INT(sc_jq_counts(jq).libjq, 0);
+	sc_jq_free(jq);
+}
+
 TEST(stored_rows_get_the_same_verdicts)
 {
 	struct sc_bytes program, row;
@@ -212,10 +351,11 @@ TEST(unusual_programs_and_rows_agree)
 
 TEST(syntax_errors_are_reported_when_compiling)
 {
-	static const char *const programs[] = { "..a",    ".a ==",     "1 < 2 < 3", ".a?//1",
-						"{a b}",  "[1,]",      "nothing",   "nulls1",
-						"select", ".a andnot", "{_plus}",   "(.a",
-						"\"a" };
+	static const char *const programs[] = {
+		"..a",     ".a ==",    "1 < 2 < 3",      ".a?//1",       "{a b}",   "[1,]",
+		"nothing", "nulls1",   "select",         ".a andnot",    "{_plus}", "(.a",
+		"\"a",     ".a | has", ".a | has(1; 2)", ".a and (1 +)", ".a | $x", ".a |"
+	};
 	struct sc_jq *jq = NULL;
 
 	for (size_t i = 0; i < SC_COUNT(programs); i++)
@@ -246,11 +386,14 @@ TEST(deep_nesting_goes_to_libjq)
 
 TEST(the_path_is_reported)
 {
-	struct sc_jq *fast = compiled(".n == 0"), *slow = compiled(".n % 50 == 0");
+	struct sc_jq *fast = compiled(".n == 0"), *slow = compiled("keys | first");
+	struct sc_jq *mixed = compiled(".n == 0 and (.a | keys) == []");
 
 	CHECK_STR(sc_jq_path(fast), "uses the fast path");
 	CHECK_STR(sc_jq_path(slow),
-		  "uses libjq: the fast path does not support the expression at '% 50 == 0'");
+		  "uses libjq: the fast path does not support the expression at 'keys | first'");
+	CHECK_STR(sc_jq_path(mixed), "uses libjq for the rows that reach 'keys'");
+	sc_jq_free(mixed);
 	CHECK(sc_jq_may_match(slow, NULL, 0));
 	sc_jq_free(fast);
 	sc_jq_free(slow);
@@ -286,6 +429,9 @@ TEST(statistics_exclude_conditions)
 		{ ".b == 1 or .a == 7", "1", "5", false, true, true },
 		{ ".b.c and .a == 7", "1", "5", false, true, true }, /* may fail */
 		{ "select(.a == 7) | .b.c", "1", "5", false, true, false },
+		{ ".a | IN(0, 7)", "1", "5", false, true, false },
+		{ ".a == (0, 7)", "1", "5", false, true, false },
+		{ ".a == (0, 3)", "1", "5", false, true, true },
 		{ ".c > 0", "1", "5", false, true, false },
 		{ ".c < 0", "1", "5", false, true, true },
 		{ ".a != null", "null", "null", true, false, false },

@@ -1,0 +1,356 @@
+/* json/jq/fast_builtins.c: the fast path's functions of strings and numbers. */
+#include <math.h>
+
+#include "json/jq/fast_internal.h"
+
+static bool is_exact(const struct sc_fast *f, const struct sc_fast_value *v)
+{
+	double real;
+
+	if (v->origin == SC_FAST_CONSTRUCTED) /* its size is not bounded by the input's */
+		return false;
+	for (uint32_t i = v->first; i; i = f->values[i].next)
+		if (!is_exact(f, &f->values[i]))
+			return false;
+	return !sc_fast_is_number(v->kind) || sc_fast_real(v, &real);
+}
+
+/* A guard refuses an inexact number before libjq checks types, and "?" does not suppress that. */
+static bool type_error(struct sc_fast *f, uint32_t a, uint32_t b)
+{
+	return is_exact(f, &f->values[a]) && is_exact(f, &f->values[b]) && sc_fast_raise(f);
+}
+
+/* False if VALUE is not a string, or has a NUL, at which some builtins of libjq 1.6 stop. */
+static inline bool characters(struct sc_fast *f, uint32_t value, struct sc_span *ret_text)
+{
+	const struct sc_fast_value *v = &f->values[value];
+	struct sc_bytes text;
+
+	if (v->kind != SC_JSON_STRING)
+		return false;
+	if (!v->escaped) {
+		*ret_text = sc_fast_unquote(v->text);
+		return true;
+	}
+	text = sc_bytes_fixed(sc_fast_scratch(f, v->text.len), v->text.len);
+	if (!text.data || sc_json_unescape(v->text, &text) < 0)
+		return false;
+	*ret_text = sc_bytes_span(&text);
+	return !memchr(text.data, 0, text.len);
+}
+
+/* Pushes A and B, which need no escapes, as one string. Returns its characters, or NULL. */
+static char *push_string(struct sc_fast *f, struct sc_span a, struct sc_span b)
+{
+	const size_t len = a.len + b.len + 2;
+	char *text = sc_fast_scratch(f, len);
+	const struct sc_fast_value v = { .text = { text, len }, .kind = SC_JSON_STRING };
+
+	if (!text)
+		return NULL;
+	text[0] = text[len - 1] = '"';
+	memcpy(text + 1, a.data, a.len);
+	memcpy(text + 1 + a.len, b.data, b.len);
+	return sc_fast_push_new(f, &v) ? text + 1 : NULL;
+}
+
+static bool push_real(struct sc_fast *f, double real)
+{
+	const struct sc_fast_value v = { .real = real,
+					 .kind = SC_JSON_NUMBER,
+					 .origin = SC_FAST_COMPUTED };
+
+	return fabs(real) < SC_JQ_BIG && sc_fast_push_new(f, &v);
+}
+
+static bool is_plain_string(const struct sc_fast_value *v)
+{
+	return v->kind == SC_JSON_STRING && !v->escaped;
+}
+
+static bool has_substring(struct sc_span text, struct sc_span part)
+{
+	return memmem(text.data, text.len, part.data, part.len);
+}
+
+static bool test_strings(struct sc_fast *f, uint32_t input, uint32_t arg,
+			 bool (*test)(struct sc_span text, struct sc_span part))
+{
+	struct sc_span text, part;
+
+	if (!characters(f, arg, &part))
+		return false;
+	if (f->values[input].kind != SC_JSON_STRING)
+		return type_error(f, input, arg);
+	return characters(f, input, &text) && sc_fast_push_bool(f, test(text, part));
+}
+
+static bool run_startswith(struct sc_fast *f, uint32_t input, uint32_t arg)
+{
+	return test_strings(f, input, arg, sc_span_starts);
+}
+
+static bool run_endswith(struct sc_fast *f, uint32_t input, uint32_t arg)
+{
+	return test_strings(f, input, arg, sc_span_ends);
+}
+
+static bool run_contains(struct sc_fast *f, uint32_t input, uint32_t arg)
+{
+	return test_strings(f, input, arg, has_substring);
+}
+
+/* Changes the case of the 26 letters from FIRST. */
+static bool change_case(struct sc_fast *f, uint32_t input, char first)
+{
+	const struct sc_fast_value v = f->values[input];
+	char *text;
+
+	if (v.kind != SC_JSON_STRING)
+		return type_error(f, input, input);
+	if (v.escaped && has_substring(v.text, SC_SPAN("\\u")))
+		return false;
+	text = push_string(f, sc_fast_unquote(v.text), SC_SPAN(""));
+	if (!text)
+		return false;
+	for (size_t i = 0; i < v.text.len - 2; i += text[i] == '\\' ? 2 : 1)
+		if ((unsigned char)(text[i] - first) < 26)
+			text[i] ^= 'a' ^ 'A';
+	f->values[f->count - 1].escaped = v.escaped;
+	f->values[f->count - 1].origin = v.escaped ? SC_FAST_UNPRINTABLE : SC_FAST_COPIED;
+	return true;
+}
+
+static bool run_downcase(struct sc_fast *f, uint32_t input)
+{
+	return change_case(f, input, 'A');
+}
+
+static bool run_upcase(struct sc_fast *f, uint32_t input)
+{
+	return change_case(f, input, 'a');
+}
+
+/* An object is left to libjq, which merges duplicate keys. */
+static bool run_length(struct sc_fast *f, uint32_t input)
+{
+	const struct sc_fast_value *v = &f->values[input];
+	struct sc_span text;
+	size_t length = 0;
+
+	if (v->kind == SC_JSON_ARRAY || v->kind == SC_JSON_NULL) {
+		for (uint32_t i = v->first; i; i = f->values[i].next, f->budget--)
+			length++;
+	} else if (characters(f, input, &text)) {
+		for (size_t i = 0; i < text.len; i++)
+			length += (text.data[i] & 0xc0) != 0x80;
+	} else {
+		double real;
+
+		/* libjq 1.8 keeps the spelling of a literal. */
+		return v->origin == SC_FAST_COPIED && sc_fast_real(v, &real) &&
+		       push_real(f, fabs(real));
+	}
+	return push_real(f, (double)length);
+}
+
+static bool run_tonumber(struct sc_fast *f, uint32_t input)
+{
+	const struct sc_fast_value *v = &f->values[input];
+	struct sc_fast_value number;
+
+	if (sc_fast_is_number(v->kind))
+		return sc_fast_push(f, input);
+	if (v->kind != SC_JSON_STRING)
+		return sc_fast_raise(f);
+	return sc_fast_convert(v, &number) && sc_fast_push_new(f, &number);
+}
+
+static bool run_tostring(struct sc_fast *f, uint32_t input)
+{
+	const struct sc_fast_value *v = &f->values[input];
+	bool has_one_spelling = v->kind <= SC_JSON_INTEGER && v->origin == SC_FAST_COPIED &&
+				!sc_span_is(v->text, "-0");
+
+	if (v->kind == SC_JSON_STRING)
+		return sc_fast_push(f, input);
+	return has_one_spelling && push_string(f, v->text, SC_SPAN(""));
+}
+
+static bool run_fromdate_us(struct sc_fast *f, uint32_t input)
+{
+	const struct sc_fast_value *v = &f->values[input];
+	struct sc_fast_value number = { .kind = SC_JSON_INTEGER };
+	char *digits = sc_fast_scratch(f, 20);
+	int64_t us;
+
+	if (!digits || v->kind != SC_JSON_STRING ||
+	    !sc_jq_parse_time(sc_fast_unquote(v->text), &us))
+		return false;
+	number.text = sc_span(digits, sc_i64_digits(digits, us));
+	return sc_fast_push_new(f, &number);
+}
+
+const struct sc_fast_builtin *sc_fast_builtin(struct sc_span name)
+{
+	static const struct sc_fast_builtin builtins[] = {
+		{ "startswith", .binary = run_startswith },
+		{ "endswith", .binary = run_endswith },
+		{ "contains", .binary = run_contains },
+		{ "ascii_downcase", .unary = run_downcase },
+		{ "ascii_upcase", .unary = run_upcase },
+		{ "length", .unary = run_length },
+		{ "tonumber", .unary = run_tonumber },
+		{ "tostring", .unary = run_tostring },
+		{ "fromdate_us", .unary = run_fromdate_us },
+		{ "floor", .math = floor },
+		{ "ceil", .math = ceil },
+		{ "round", .math = round },
+		{ "fabs", .math = fabs },
+	};
+
+	for (size_t i = 0; i < SC_COUNT(builtins); i++)
+		if (sc_span_is(name, builtins[i].name))
+			return &builtins[i];
+	return NULL;
+}
+
+bool sc_fast_push_builtin(struct sc_fast *f, const struct sc_fast_builtin *builtin, uint32_t input,
+			  uint32_t arg)
+{
+	double real;
+
+	if (!sc_fast_spend(f, f->values[input].text.len + f->values[arg].text.len))
+		return false;
+	if (builtin->binary)
+		return builtin->binary(f, input, arg);
+	if (builtin->unary)
+		return builtin->unary(f, input);
+	if (!sc_fast_real(&f->values[input], &real))
+		return type_error(f, input, input);
+	return push_real(f, builtin->math(real));
+}
+
+bool sc_fast_push_type(struct sc_fast *f, enum sc_json_kind kind)
+{
+	static const char *const names[] = { "null",   "boolean", "boolean", "number",
+					     "number", "string",  "array",   "object" };
+
+	return push_string(f, sc_span_str(names[kind]), SC_SPAN(""));
+}
+
+static bool compute(struct sc_fast *f, char symbol, double x, double y)
+{
+	switch (symbol) {
+	case '+':
+		return push_real(f, x + y);
+	case '-':
+		return push_real(f, x - y);
+	case '*':
+		return push_real(f, x * y);
+	case '/':
+		return y != 0 && push_real(f, x / y);
+	default:
+		if (fabs(x) > 0x1p62 || fabs(y) > 0x1p62 || (int64_t)y == 0)
+			return false;
+		return push_real(f, (double)((int64_t)x % (int64_t)y));
+	}
+}
+
+bool sc_fast_push_arithmetic(struct sc_fast *f, char symbol, uint32_t left, uint32_t right)
+{
+	const struct sc_fast_value *a = &f->values[left], *b = &f->values[right];
+	double x, y;
+
+	if (!sc_fast_spend(f, a->text.len + b->text.len))
+		return false;
+	if (sc_fast_real(a, &x) && sc_fast_real(b, &y))
+		return compute(f, symbol, x, y);
+	if (a->kind == SC_JSON_NULL || b->kind == SC_JSON_NULL) {
+		if (symbol != '+')
+			return type_error(f, left, right);
+		return sc_fast_push(f, a->kind == SC_JSON_NULL ? right : left);
+	}
+	if (symbol != '+' || !is_plain_string(a) || !is_plain_string(b))
+		return false;
+	return push_string(f, sc_fast_unquote(a->text), sc_fast_unquote(b->text));
+}
+
+/* One alternative of a plain pattern. */
+struct alternative {
+	struct sc_span text;
+	bool at_start, at_end;
+};
+
+static struct alternative next_alternative(struct sc_span *pattern)
+{
+	struct alternative a = { .text = sc_span_split(pattern, '|') };
+
+	a.at_start = a.text.len && a.text.data[0] == '^';
+	a.text = sc_span_skip(a.text, a.at_start);
+	a.at_end = a.text.len && a.text.data[a.text.len - 1] == '$';
+	a.text.len -= a.at_end;
+	return a;
+}
+
+bool sc_fast_is_plain_pattern(struct sc_span pattern)
+{
+	if (!pattern.len || sc_span_ends(pattern, SC_SPAN("|")))
+		return false;
+	while (pattern.len) {
+		struct sc_span text = next_alternative(&pattern).text;
+
+		for (size_t i = 0; i < text.len; i++)
+			if ((text.data[i] & 0x80) || strchr("\\^$.?*+()[]{}", text.data[i]))
+				return false;
+	}
+	return true;
+}
+
+static bool matches(struct sc_span text, struct alternative a)
+{
+	if (a.at_start)
+		return a.at_end ? sc_span_equal(text, a.text) : sc_span_starts(text, a.text);
+	return a.at_end ? sc_span_ends(text, a.text) : has_substring(text, a.text);
+}
+
+/* Replaces TEXT with a copy in lower case. False unless it is ASCII: other letters may fold to that. */
+static bool fold_case(struct sc_fast *f, struct sc_span *text)
+{
+	char *copy = sc_fast_scratch(f, text->len);
+
+	if (!copy)
+		return false;
+	for (size_t i = 0; i < text->len; i++) {
+		unsigned char c = (unsigned char)text->data[i];
+
+		if (c & 0x80)
+			return false;
+		copy[i] = (char)(c >= 'A' && c <= 'Z' ? c | 0x20 : c);
+	}
+	text->data = copy;
+	return true;
+}
+
+bool sc_fast_search(struct sc_fast *f, const struct sc_fast_call *call, uint32_t input)
+{
+	struct sc_span text, pattern = call->pattern;
+	bool found = false;
+
+	if (!pattern.len || !characters(f, input, &text))
+		return false;
+	if (call->ignores_case && (!fold_case(f, &text) || !fold_case(f, &pattern)))
+		return false;
+	while (pattern.len && !found) {
+		struct alternative a = next_alternative(&pattern);
+
+		/* An anchor may also match at a line break. */
+		if ((a.at_start || a.at_end) && memchr(text.data, '\n', text.len))
+			return false;
+		if (!sc_fast_spend(f, text.len))
+			return false;
+		found = matches(text, a);
+	}
+	return sc_fast_push_bool(f, found);
+}
