@@ -136,20 +136,22 @@ const struct sc_ring_at *sc_ring_tail(const struct sc_ring *ring)
 	return &ring->tail;
 }
 
-char *sc_ring_begin(struct sc_ring *r, uint64_t payload)
+static char *begin_frame(struct sc_ring *r, uint64_t payload)
 {
 	unsigned char *at = r->base + (r->head.pos & r->mask);
-	uint64_t frame;
+	uint64_t frame = sc_frame_header_len(payload) + payload;
 
-	if (payload > sc_ring_payload_max(r))
-		return NULL;
-	frame = sc_frame_header_len(payload) + payload;
 	/* More than half of the ring lies between tail and head then, so the mark after the tail's
 	 * granule was written. */
 	while (r->head.pos + frame - r->tail.pos > r->bytes)
 		r->tail = r->marks[((r->tail.pos >> r->shift) + 1) & r->mark_mask];
 	r->begun = frame;
 	return (char *)at + sc_frame_put_header(at, SC_FRAME_FIN | SC_FRAME_TEXT, payload);
+}
+
+char *sc_ring_begin(struct sc_ring *r, uint64_t payload)
+{
+	return payload > sc_ring_payload_max(r) ? NULL : begin_frame(r, payload);
 }
 
 void sc_ring_commit(struct sc_ring *r, uint64_t offset)
@@ -162,6 +164,24 @@ void sc_ring_commit(struct sc_ring *r, uint64_t offset)
 	r->begun = 0;
 	while (granule < r->head.pos >> r->shift)
 		r->marks[++granule & r->mark_mask] = r->head;
+}
+
+__attribute__((flatten)) uint64_t sc_ring_put_lines(struct sc_ring *r, struct sc_span *lines,
+						    uint64_t first, const struct sc_ring_at *limit)
+{
+	const char *at = lines->data, *end = at + lines->len;
+	uint64_t next = first;
+
+	while (at < end && r->head.pos < limit->pos && r->head.number < limit->number) {
+		const char *lf = memchr(at, '\n', (size_t)(end - at));
+		size_t len = (size_t)((lf ? lf : end) - at);
+
+		memcpy(begin_frame(r, len), at, len);
+		sc_ring_commit(r, next++);
+		at = lf ? lf + 1 : end;
+	}
+	*lines = sc_span(at, (size_t)(end - at));
+	return next - first;
 }
 
 static const unsigned char *frame_at(const struct sc_ring *r, uint64_t pos)

@@ -52,6 +52,12 @@ uint64_t sc_ring_payload_max(const struct sc_ring *ring);
  * sc_ring_commit. NULL: too long. The oldest messages give way. */
 char *sc_ring_begin(struct sc_ring *ring, uint64_t payload);
 void sc_ring_commit(struct sc_ring *ring, uint64_t offset);
+/*
+ * Moves leading LINES, whose offsets are consecutive from FIRST, into frames without their LF. It stops
+ * once the head has the position or the number of LIMIT, and returns how many it moved. Each must fit.
+ */
+uint64_t sc_ring_put_lines(struct sc_ring *ring, struct sc_span *lines, uint64_t first,
+			   const struct sc_ring_at *limit);
 
 const struct sc_ring_at *sc_ring_head(const struct sc_ring *ring);
 const struct sc_ring_at *sc_ring_tail(const struct sc_ring *ring);

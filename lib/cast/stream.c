@@ -1,5 +1,6 @@
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/clock.h"
 #include "base/file.h"
@@ -195,11 +196,15 @@ go:
 	return 0;
 }
 
+static uint64_t ring_bytes_for(size_t line_len)
+{
+	return RING_MESSAGES * ((uint64_t)line_len + SC_FRAME_HEADER_MAX + SC_TIME_BYTES_MAX);
+}
+
 /* Grows the rings for a line of any length, so that adding it cannot fail. */
 static inline int make_room(struct sc_stream *s, size_t line_len, struct sc_err *err)
 {
-	uint64_t bytes = RING_MESSAGES *
-			 ((uint64_t)line_len + SC_FRAME_HEADER_MAX + SC_TIME_BYTES_MAX);
+	uint64_t bytes = ring_bytes_for(line_len);
 	int rc = sc_ring_grow(s->ring, bytes, err);
 
 	return rc < 0 || !s->other_ring ? rc : sc_ring_grow(s->other_ring, bytes, err);
@@ -234,6 +239,22 @@ static int put_line(struct sc_stream *s, struct sc_err *err)
 		put_frame(s, s->other_ring, !s->triples, line);
 	s->lines = rest;
 	s->lines_next += s->lines_next != 0;
+	return 0;
+}
+
+/* Moves at least one of s->lines, and more up to LIMIT if they need no work but copying. */
+static int put_lines(struct sc_stream *s, const struct sc_ring_at *limit, struct sc_err *err)
+{
+	const bool is_verbatim = !s->triples && !s->other_ring && !s->lines_escaped;
+	const size_t len = s->lines.len;
+	uint64_t rows;
+
+	if (!is_verbatim || !s->lines_next || ring_bytes_for(len) > sc_ring_bytes(s->ring))
+		return put_line(s, err);
+	rows = sc_ring_put_lines(s->ring, &s->lines, s->lines_next, limit);
+	s->lines_next += rows;
+	s->stats.messages_in += rows;
+	s->stats.bytes_in += len - s->lines.len - rows;
 	return 0;
 }
 
@@ -292,7 +313,9 @@ static int more(struct sc_stream *s, struct sc_err *err)
 
 int sc_stream_pump(struct sc_stream *s, size_t max_bytes, int *ret_wait_ms, struct sc_err *err)
 {
-	uint64_t limit = s->settings.max_backlog, from = sc_ring_head(s->ring)->pos, rows = 0;
+	const struct sc_ring_at *head = sc_ring_head(s->ring);
+	const uint64_t backlog = s->settings.max_backlog, number_before = head->number;
+	struct sc_ring_at limit = { .pos = head->pos + MIN(max_bytes, UINT64_MAX - head->pos) };
 	int rc = 0;
 
 	*ret_wait_ms = 0;
@@ -303,16 +326,14 @@ int sc_stream_pump(struct sc_stream *s, size_t max_bytes, int *ret_wait_ms, stru
 		return 1;
 	/* With a limit in messages, at most half of it at once: whoever reads what it is given is
 	 * never dropped. */
-	limit = limit ? (limit / 2 ? limit / 2 : 1) : UINT64_MAX;
-	while (sc_ring_head(s->ring)->pos - from < max_bytes && rows < limit &&
-	       (rc = more(s, err)) > 0) {
-		rc = put_line(s, err);
+	limit.number = backlog ? head->number + MAX(backlog / 2, 1) : UINT64_MAX;
+	while (head->pos < limit.pos && head->number < limit.number && (rc = more(s, err)) > 0) {
+		rc = put_lines(s, &limit, err);
 		if (rc < 0)
 			break;
 		rc = 1;
-		rows++;
 	}
-	if (rows) {
+	if (head->number > number_before) {
 		stamp(s);
 		wake_idle(s);
 	}
