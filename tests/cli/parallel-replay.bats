@@ -53,7 +53,7 @@ agree() { # ARGUMENT...
 }
 
 @test "libjq gives the same results on several cores" {
-	agree --where '.data.e | tostring | test("^[12]$")'
+	agree --where '.data.e | tostring | test("^[12]{1}$")'
 	grep -q "on row '17000'" got
 	agree --where 'getpath(["n"]) % 9 == .data.e' --from 9000
 	grep -q "on row '17000'" got

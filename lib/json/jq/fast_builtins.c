@@ -277,80 +277,12 @@ bool sc_fast_push_arithmetic(struct sc_fast *f, char symbol, uint32_t left, uint
 	return push_string(f, sc_fast_unquote(a->text), sc_fast_unquote(b->text));
 }
 
-/* One alternative of a plain pattern. */
-struct alternative {
-	struct sc_span text;
-	bool at_start, at_end;
-};
-
-static struct alternative next_alternative(struct sc_span *pattern)
-{
-	struct alternative a = { .text = sc_span_split(pattern, '|') };
-
-	a.at_start = a.text.len && a.text.data[0] == '^';
-	a.text = sc_span_skip(a.text, a.at_start);
-	a.at_end = a.text.len && a.text.data[a.text.len - 1] == '$';
-	a.text.len -= a.at_end;
-	return a;
-}
-
-bool sc_fast_is_plain_pattern(struct sc_span pattern)
-{
-	if (!pattern.len || sc_span_ends(pattern, SC_SPAN("|")))
-		return false;
-	while (pattern.len) {
-		struct sc_span text = next_alternative(&pattern).text;
-
-		for (size_t i = 0; i < text.len; i++)
-			if ((text.data[i] & 0x80) || strchr("\\^$.?*+()[]{}", text.data[i]))
-				return false;
-	}
-	return true;
-}
-
-static bool matches(struct sc_span text, struct alternative a)
-{
-	if (a.at_start)
-		return a.at_end ? sc_span_equal(text, a.text) : sc_span_starts(text, a.text);
-	return a.at_end ? sc_span_ends(text, a.text) : has_substring(text, a.text);
-}
-
-/* Replaces TEXT with a copy in lower case. False unless it is ASCII: other letters may fold to that. */
-static bool fold_case(struct sc_fast *f, struct sc_span *text)
-{
-	char *copy = sc_fast_scratch(f, text->len);
-
-	if (!copy)
-		return false;
-	for (size_t i = 0; i < text->len; i++) {
-		unsigned char c = (unsigned char)text->data[i];
-
-		if (c & 0x80)
-			return false;
-		copy[i] = (char)(c >= 'A' && c <= 'Z' ? c | 0x20 : c);
-	}
-	text->data = copy;
-	return true;
-}
-
 bool sc_fast_search(struct sc_fast *f, const struct sc_fast_call *call, uint32_t input)
 {
-	struct sc_span text, pattern = call->pattern;
-	bool found = false;
+	struct sc_span text;
+	bool found;
 
-	if (!pattern.len || !characters(f, input, &text))
+	if (!call->regex || !characters(f, input, &text) || !sc_fast_spend(f, text.len))
 		return false;
-	if (call->ignores_case && (!fold_case(f, &text) || !fold_case(f, &pattern)))
-		return false;
-	while (pattern.len && !found) {
-		struct alternative a = next_alternative(&pattern);
-
-		/* An anchor may also match at a line break. */
-		if ((a.at_start || a.at_end) && memchr(text.data, '\n', text.len))
-			return false;
-		if (!sc_fast_spend(f, text.len))
-			return false;
-		found = matches(text, a);
-	}
-	return sc_fast_push_bool(f, found);
+	return sc_regex_search(call->regex, text, &found) && sc_fast_push_bool(f, found);
 }

@@ -16,6 +16,7 @@
 
 #include "base/sys.h"
 #include "json/jq/jq_internal.h"
+#include "json/jq/regex_internal.h"
 #include "json/jq/stored.h"
 
 #define SC_FAST_VARIABLES_MAX 8
@@ -72,8 +73,7 @@ struct sc_fast_builtin {
 
 struct sc_fast_call {
 	struct sc_span source;
-	struct sc_span pattern; /* of a `test` that sc_fast_search can usually decide; or empty */
-	bool ignores_case;
+	const struct sc_regex *regex; /* of a `test` that rarely needs libjq; or NULL */
 	bool is_slice;          /* the source lacks its leading dot */
 	bool may_catch;         /* in libjq 1.6, even the errors of later stages */
 	bool is_pure;           /* if not, only the whole program can run it */
@@ -113,6 +113,8 @@ struct sc_fast_program {
 	size_t need_count;
 	struct sc_fast_need needs[SC_FAST_NEEDS_MAX]; /* the first is the input */
 	bool unchecked; /* only libjq can tell whether it compiles */
+	size_t regex_count;
+	struct sc_regex regexes[8];
 	size_t strings_len;
 	char strings[2048]; /* values of environment variables */
 };
@@ -184,8 +186,6 @@ bool sc_fast_push_builtin(struct sc_fast *f, const struct sc_fast_builtin *built
 			  uint32_t arg);
 bool sc_fast_push_type(struct sc_fast *f, enum sc_json_kind kind);
 bool sc_fast_push_arithmetic(struct sc_fast *f, char symbol, uint32_t left, uint32_t right);
-/* Whether a regular expression has only alternatives of ASCII text, with optional anchors. */
-bool sc_fast_is_plain_pattern(struct sc_span pattern);
 /* Pushes whether the pattern of CALL matches. */
 bool sc_fast_search(struct sc_fast *f, const struct sc_fast_call *call, uint32_t input);
 

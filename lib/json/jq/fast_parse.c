@@ -416,21 +416,28 @@ static struct sc_fast_node *quantifier(struct parser *ps, enum sc_fast_op op)
 	return op != SC_FAST_IN || is_literal_list(test) ? pair(ps, op, values, test) : fail(ps);
 }
 
-/* The arguments of the `test` at START, if they are plain. */
+/* The arguments of the `test` at START, if they are simple. */
 static struct sc_fast_node *search(struct parser *ps, const char *start)
 {
-	struct sc_span pattern = plain_string(ps);
+	struct sc_regex *regex = ps->program->regexes + ps->program->regex_count;
+	char pattern[256] = "";
+	struct sc_bytes text = sc_bytes_fixed(pattern, sizeof(pattern) - 1);
+	const struct sc_fast_value given = scalar(ps);
 	bool ignores_case = consume(ps, ";");
 	struct sc_fast_node *n;
 
 	if (ignores_case)
 		expect(ps, "\"i\"");
-	if (*ps->p != ')' || !sc_fast_is_plain_pattern(pattern))
+	if (*ps->p != ')' || given.kind != SC_JSON_STRING ||
+	    sc_json_unescape(given.text, &text) < 0)
 		return fail(ps);
+	if (ps->program->regex_count == SC_COUNT(ps->program->regexes) ||
+	    !sc_regex_compile(regex, pattern, ignores_case))
+		return fail(ps);
+	ps->program->regex_count++;
 	n = libjq_call(ps, start);
 	n->call.source.len += strlen(")");
-	n->call.pattern = pattern;
-	n->call.ignores_case = ignores_case;
+	n->call.regex = regex;
 	return n;
 }
 
@@ -751,7 +758,7 @@ const struct sc_fast_call *sc_fast_first_call(const struct sc_fast_program *prog
 {
 	for (const struct sc_fast_node *n = program->nodes; n < program->nodes + program->count;
 	     n++)
-		if (n->op == SC_FAST_CALL && !n->call.pattern.len)
+		if (n->op == SC_FAST_CALL && !n->call.regex)
 			return &n->call;
 	return NULL;
 }

@@ -1,11 +1,12 @@
 /*
  * Goal: the fast path and segment skipping never change a result. Method: seeded random programs and
- * rows on both paths. SC_JQ_PROGRAMS sets the number of programs in the long test.
+ * rows on both paths. SC_JQ_PROGRAMS sets the number of programs in the long tests.
  */
 #include <stdlib.h>
 
 #include "../../check.h"
 #include "both_paths.h"
+#include "json/jq/regex_internal.h"
 
 #define TEXT_MAX (1 << 20)
 #define CHOICES(...) ((const char *const[]){ __VA_ARGS__, NULL })
@@ -79,6 +80,16 @@ static const char *const *const grammar[128] = {
 			"\"\\u212a\"", "\"\\\"\""),
 	['n'] = CHOICES("@N", "0", "3", "-7", "2.5", "0.1", "1@D.@D"),
 	['k'] = CHOICES("0", "1", "2", "3", "4", "5", "6", "7"),
+	/* regular expressions (e) of atoms (g), and the characters of a text (h) */
+	['e'] = CHOICES("@g", "@g", "@g", "@g@g", "@g*", "@g+", "@g?", "(@e|@e)", "@e@e", "^@e",
+			"@e$", "@g|", "@i"),
+	['g'] = CHOICES("a", "a", "B", "s", "k", "1", " ", ".", "\\.", "\\d", "\\s", "\\w", "[a-c]",
+			"[^a]", "[1B.]", "[Z-a]", "[@i@i]"),
+	['i'] = CHOICES("", "^", "$", "*", "+", "?", "(", ")", "[", "]", "{2}", "-", ":", "&", "\\",
+			"\\b", "é", "\n"),
+	['h'] = CHOICES("", "", "", "a", "a", "a", "A", "b", "B", "ss", "1", " ", ".", "_", "@i",
+			"@j"),
+	['j'] = CHOICES("\n", "\r", "\v", "\x1c", "ß", "\u212a", "\u0661", "\u00a0"),
 	/* conditions for the statistics */
 	['Q'] = CHOICES(".a @C @L", "@L @C .a", ".a @C @N", ".a", ".a @C .b", ".a @C (@L, @L)",
 			"(.a | IN(@L, @L))", "(.a | tonumber)"),
@@ -174,6 +185,13 @@ static void compare_programs(uint64_t seed, size_t count)
 		FAIL("only %zu%% of the rows ran on the fast path", percent / count);
 }
 
+static size_t program_count(size_t usual)
+{
+	const char *count = getenv("SC_JQ_PROGRAMS");
+
+	return count ? strtoul(count, NULL, 10) : usual;
+}
+
 TEST(random_programs_agree)
 {
 	compare_programs(1, 24);
@@ -181,16 +199,13 @@ TEST(random_programs_agree)
 
 TEST(many_random_programs_agree)
 {
-	const char *count = getenv("SC_JQ_PROGRAMS");
-
-	compare_programs(2, count ? strtoul(count, NULL, 10) : 120);
+	compare_programs(2, program_count(120));
 }
 
 /* Compiling is slow, so each program has eight filters, of which the row selects one. */
 TEST(random_filters_agree)
 {
-	const char *wanted = getenv("SC_JQ_PROGRAMS");
-	const size_t count = wanted ? strtoul(wanted, NULL, 10) : 12;
+	const size_t count = program_count(12);
 	struct sc_bytes program;
 	size_t percent = 0;
 
@@ -211,6 +226,53 @@ TEST(random_filters_agree)
 	sc_bytes_done(&program);
 	if (percent < 40 * count)
 		FAIL("only %zu%% of the rows ran on the fast path", percent / count);
+}
+
+static bool libjq_finds(struct sc_jq *jq, const char *pattern, bool ignores_case, const char *text)
+{
+	char buffer[4096];
+	struct sc_bytes row = sc_bytes_fixed(buffer, sizeof(buffer));
+	bool found = false;
+
+	sc_bytes_puts(&row, ignores_case ? "[\"i\"," : "[null,");
+	sc_json_put_string(sc_span_str(pattern), &row);
+	sc_bytes_putc(&row, ',');
+	sc_json_put_string(sc_span_str(text), &row);
+	sc_bytes_putc(&row, ']');
+	if (sc_jq_filter(jq, sc_bytes_span(&row), &found, NULL) < 0)
+		FAIL("libjq refuses /%s/", pattern);
+	return found;
+}
+
+TEST(random_regular_expressions_agree)
+{
+	struct sc_jq *jq = compiled(
+		". as [$flags, $pattern, $text] | $text | test($pattern; $flags)");
+	const size_t count = 1000 * program_count(30);
+	struct sc_bytes pattern, text;
+	size_t decided = 0;
+
+	random_state = 7;
+	sc_bytes_init(&pattern, TEXT_MAX);
+	sc_bytes_init(&text, TEXT_MAX);
+	for (size_t i = 0; i < count; i++) {
+		const bool ignores_case = i % 3 == 0;
+		struct sc_regex re;
+		bool found;
+
+		if (!sc_regex_compile(&re, generate(&pattern, "@e@e"), ignores_case) ||
+		    !sc_regex_search(&re,
+				     sc_span_str(generate(&text, i % 2 ? "@h@h" : "@h@h@h@h@h")),
+				     &found))
+			continue;
+		decided++;
+		if (found != libjq_finds(jq, pattern.data, ignores_case, text.data))
+			FAIL("/%s/%s on '%s'", pattern.data, ignores_case ? "i" : "", text.data);
+	}
+	sc_bytes_done(&text);
+	sc_bytes_done(&pattern);
+	sc_jq_free(jq);
+	CHECK(decided > count / 3);
 }
 
 TEST(common_filters_need_libjq_for_no_whole_row)
