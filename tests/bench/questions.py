@@ -137,7 +137,6 @@ class Recording:
         return Result(children_cpu_ms() - began_ms, parse(output))
 
     def sql(self, log: str, query: str, parse: Callable[[bytes], Any] = numbers) -> Result:
-        shutil.rmtree(self.root / "cache", ignore_errors=True)
         return self.run("sc-sql", "-q", "--cache-dir", "cache", "--infer", log, query, parse=parse)
 
     def search(self, where: str, *options: str, parse: Callable[[bytes], Any] = bytes) -> Result:
@@ -152,6 +151,7 @@ class Recording:
         return Result(1000 * got["cold"][1], got["row"])
 
     def downloaded_kib(self, name: str, query: str, expected: Any) -> float:
+        shutil.rmtree(self.root / "cache", ignore_errors=True)
         requests = self.root / "s3.log"
         requests.write_text("")
         parse = numbers if isinstance(expected, list) else bytes
