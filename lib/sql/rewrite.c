@@ -112,9 +112,8 @@ static void warn_about_name(struct sc_sql *sql, const char *label)
 			sc_err_set(&warning, SC_E_CONFIG, "renamed columns",
 				   "the result has '%s' for the key '%s'", name, key);
 			sc_err_next(&warning,
-				    "the number can change with the selected rows, so for a fixed "
-				    "name select \"%s\" AS name; "
-				    "DESCRIBE shows all names",
+				    "DESCRIBE shows all names; the number can change with the "
+				    "selected rows, so for a fixed name select \"%s\" AS name",
 				    key);
 			sc_sql_warn(sql, &warning);
 		}
