@@ -51,6 +51,7 @@ static void detach(struct sc_sql_view *view)
 		return;
 	view->rows.columns = view->columns = narrow->full;
 	view->segment_offsets = narrow->full_segment_offsets;
+	view->rows.required[0] = 0;
 	view->narrow = NULL;
 	sc_bytes_done(&narrow->conditions.bytes);
 	free(narrow->needs);
@@ -141,11 +142,14 @@ static bool plan(struct sc_sql_view *view)
 
 	if (!narrow || !narrow->references || has_retyped_files(view))
 		return false;
+	/* A remote scan counts the rows of segments, to resume in a file. */
+	if (narrow->required.len && !view->remote)
+		sc_span_copy(view->rows.required, sizeof(view->rows.required), narrow->required);
 	narrow->filter = format_filter(view);
 	if (!narrow->whole_rows)
 		omit_members(view);
-	return narrow->omits_members || narrow->filter || narrow->from > view->from ||
-	       narrow->end < view->end;
+	return narrow->omits_members || narrow->filter || view->rows.required[0] ||
+	       narrow->from > view->from || narrow->end < view->end;
 }
 
 static bool replace_views(struct sc_sql *sql, struct sc_json root)

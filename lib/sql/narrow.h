@@ -26,6 +26,7 @@ struct sc_narrow {
 	bool whole_rows;    /* it may use fields that it does not name */
 	bool omits_members; /* the view has the pruned columns */
 	uint64_t from, end; /* it uses no row outside */
+	struct sc_span required; /* in the tree: JSON text that those rows have; may be empty */
 	/* For each reference, a tree that is true of the rows that it uses; separated by commas. */
 	struct sc_db_text conditions;
 	bool unconditional; /* some reference has none */

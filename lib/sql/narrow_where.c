@@ -2,7 +2,8 @@
  * narrow_where.c: the comparisons of fields with constants in the WHERE of a SELECT from one view.
  *
  * Those of the offset and the append time limit the scan of segments. Those of struct members are
- * repeated on the Parquet files, where they skip row groups.
+ * repeated on the Parquet files, where they skip row groups. An equality also spares the parsing of
+ * rows that lack its constant.
  */
 #include <sys/param.h>
 
@@ -272,6 +273,47 @@ static bool put_condition(const struct sc_narrow_reference *r, struct sc_json co
 	return any;
 }
 
+/* How a row without escapes must spell VALUE, if COLUMN equals it; or nothing. */
+static struct sc_span spelling_of(const struct sc_narrow_reference *r, struct sc_json column,
+				  struct sc_json value)
+{
+	const struct sc_iceberg_field *field = resolve(r, column, &(struct operand){ 0 });
+	struct sc_json literal = sc_tree_get(value, "literal");
+	struct sc_span quoted = sc_tree_get(literal, "text").text, digits;
+
+	if (!field || !field->source || !sc_tree_has(literal, "text") ||
+	    quoted.len >= SC_ROWS_TEXT_SIZE || memchr(quoted.data, '\\', quoted.len))
+		return SC_SPAN("");
+	if (field->type == SC_ICEBERG_STRING && sc_tree_is(literal, "kind", "STRING"))
+		return quoted;
+	digits = sc_span(quoted.data + 1, quoted.len - 2);
+	if (field->type == SC_ICEBERG_LONG && sc_tree_is(literal, "kind", "INTEGER") &&
+	    *digits.data != '0' && strspn(digits.data, "0123456789") == digits.len)
+		return digits;
+	return SC_SPAN("");
+}
+
+static struct sc_span longer(struct sc_span a, struct sc_span b)
+{
+	return a.len >= b.len ? a : b;
+}
+
+static struct sc_span find_required(const struct sc_narrow_reference *r, struct sc_json condition)
+{
+	struct sc_json left = sc_tree_get(condition, "left");
+	struct sc_json right = sc_tree_get(condition, "right"), child;
+	struct sc_span required = SC_SPAN("");
+
+	if (sc_tree_is(condition, "type", "COMPARE_EQUAL"))
+		return longer(spelling_of(r, left, right), spelling_of(r, right, left));
+	if (sc_tree_is(condition, "type", "CONJUNCTION_AND"))
+		SC_TREE_EACH(sc_tree_get(condition, "children"), child)
+		{
+			required = longer(required, find_required(r, child));
+		}
+	return required;
+}
+
 void sc_narrow_add_rows(const struct sc_narrow_reference *r)
 {
 	struct sc_narrow *narrow = r->view->narrow;
@@ -286,6 +328,8 @@ void sc_narrow_add_rows(const struct sc_narrow_reference *r)
 	range = unite(range, (struct range){ narrow->from, narrow->end });
 	narrow->from = range.from;
 	narrow->end = range.end;
+	narrow->required = filters_view && !narrow->references ? find_required(r, where)
+							       : SC_SPAN("");
 	sc_db_putf(&narrow->conditions, "%s", narrow->references ? "," : "");
 	if (!filters_view || !put_condition(r, where, &narrow->conditions))
 		narrow->unconditional = true;

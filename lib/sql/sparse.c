@@ -92,12 +92,13 @@ static bool has_id(const struct sc_iceberg_field *fields, size_t count, uint32_t
 
 static bool add_request(struct copy *c, uint64_t at, size_t len)
 {
-	struct sc_prefetch_range *last = c->request_count ? &c->requests[c->request_count - 1]
-							  : NULL;
+	if (c->request_count) {
+		struct sc_prefetch_range *last = &c->requests[c->request_count - 1];
 
-	if (last && last->at + last->len == at && last->len + len <= SC_EXTENT_BYTES_MAX) {
-		last->len += len;
-		return true;
+		if (last->at + last->len == at && last->len + len <= SC_EXTENT_BYTES_MAX) {
+			last->len += len;
+			return true;
+		}
 	}
 	if (SC_ARRAY_RESERVE(c->requests, c->request_capacity, c->request_count + 1) < 0)
 		return false;

@@ -14,6 +14,7 @@
 #include "table/vector_internal.h"
 
 #define TRIED "cannot read"
+#define OMITTED_BYTES_MAX (4U << 20) /* for one chunk, since DuckDB cancels only between chunks */
 
 struct scan {
 	struct sc_rows *rows;
@@ -221,17 +222,33 @@ static int next_line(struct scan *s, struct sc_line *line, struct sc_err *err)
 	return line->offset > INT64_MAX ? refuse_row(s, line->offset, err) : 1;
 }
 
+static bool may_omit(struct sc_span msg, struct sc_span required)
+{
+	return required.len && !memmem(msg.data, msg.len, required.data, required.len) &&
+	       !memchr(msg.data, '\\', msg.len);
+}
+
 /* 1 if more rows may follow. */
 static int fill(struct scan *s, duckdb_data_chunk chunk, struct sc_err *err)
 {
+	const struct sc_span required = sc_span_str(s->rows->required);
 	uint64_t from = s->next;
 	struct sc_line line;
 	int more = 1, rc = 1;
-	size_t count;
+	size_t count, omitted_bytes = 0;
 
 	sc_chunk_begin(s->chunk, chunk);
-	while (rc == 1 && (more = next_line(s, &line, err)) == 1)
-		rc = put_row(s, &line);
+	while (rc == 1 && (more = next_line(s, &line, err)) == 1) {
+		/* This row is kept in any case, because an empty chunk would end the scan. */
+		bool is_last = omitted_bytes >= OMITTED_BYTES_MAX;
+
+		if (!is_last && may_omit(line.msg, required))
+			omitted_bytes += line.msg.len;
+		else
+			rc = put_row(s, &line);
+		if (is_last)
+			break;
+	}
 	if (rc < 0)
 		return rc == SC_E_DATA ? refuse_row(s, line.offset, err) : sc_err_nomem(err, TRIED);
 	count = sc_chunk_end(s->chunk);

@@ -15,12 +15,16 @@
 #include "duckdb/db.h"
 #include "table/columns.h"
 
+#define SC_ROWS_TEXT_SIZE 128
+
 struct sc_rows {
 	const char *place, *archive; /* these three as for sc_history_open */
 	const struct sc_store_settings *settings;
 	const struct sc_columns *columns;
 	bool json_type; /* JSON fields have DuckDB's type JSON; Iceberg's files need plain VARCHAR */
 	bool parallel;  /* frames may be decoded by threads other than DuckDB's */
+	/* Unless it is empty, a scan may omit the rows that have neither this text nor an escape. */
+	char required[SC_ROWS_TEXT_SIZE];
 	void (*warn)(const struct sc_err *gap); /* offsets that no row ever had; may be NULL */
 	_Atomic uint64_t offsets_read, rows_read; /* by all scans so far */
 	_Atomic int parsing;                      /* how many scans are filling a chunk now */

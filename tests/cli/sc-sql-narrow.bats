@@ -71,6 +71,20 @@ spoil() { printf spoiled | dd of="$1" bs=1 seek="$2" conv=notrunc status=none; }
 	done
 }
 
+@test "an equality finds its rows after many others, and with escapes" {
+	fill
+	printf '%s\n' '{"data":{"p":"1999\u0039.5"}}' '{"data":{"p":"it'\''s é"}}' | sc-log append -q t
+	count() { echo "SELECT count(*) n FROM log WHERE $1;"; }
+	{
+		count "data.p = '19999.5'"
+		count "data.p = 'it''s é'"
+		count 'data.t = 19999'
+		count 'data.t = 19_999'
+		count 'data.t = 019999'
+	} | sc-sql t --infer >got
+	[[ $(jq -sc 'map(.n)' got) == '[2,1,1,1,1]' ]]
+}
+
 @test "only the named fields are downloaded, once, and damage to them is noticed" {
 	s3_mock
 	fill --table --infer -A s3://bucket

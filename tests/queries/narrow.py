@@ -24,18 +24,21 @@ INTEGERS += ["main.late.k"]  # no json member makes the full view cast this stru
 FIELDS = [
     *INTEGERS,
     *["data.s", "data.x", "data.p::DOUBLE", "data.b", "data.b[0]", "(data.b->>'$.T')", "data.b.T", "data.l", "data.l[1].T"],
-    *["data.o", "data.o.deep", "data.ok", "data.unset", 'data."a ""b"', "DATA.O.deep.K", "data['t']", "(data).s", "data.s.upper()"],
-    *["data.o.to_json()", "data.o IS NULL", "data IS NULL", "sc_time", "list_transform([1], lambda i: i + data.t)"],
+    *["data.o", "data.o.deep", "data.ok", "data.unset", 'data."a ""b"', "DATA.O.deep.K", "data['t']", "(data).s"],
+    *["data.s.upper()", "data.o.to_json()", "data.o IS NULL", "data IS NULL", "sc_time", "list_transform([1], lambda i: i + data.t)"],
 ]
-# F and G are fields, I is an integer field, and C and D are conditions.
+# F and G are fields, I is an integer field, C and D are conditions, and E is an equality.
 USUAL = [
     "SELECT sc_offset, {F}, {G}, typeof({F}) FROM log WHERE {C}",
     "SELECT {F} AS T, {G} AS other FROM log WHERE {C}",
     "SELECT {F}, count(*), sum({I}) FROM log WHERE {C} GROUP BY ALL ORDER BY ALL",
     "FROM log WHERE {C}",
     "SELECT count(*) FROM log WHERE {C}",
+    "SELECT sc_offset, {F} FROM log WHERE {E}",
+    "SELECT count({F}) FROM log WHERE {E} AND {C}",
 ]
 UNUSUAL = [
+    "SELECT count(*), (SELECT count(*) FROM log WHERE {C}) FROM log WHERE {E}",
     "SELECT log.{I}, log FROM log WHERE {C}",
     "SELECT r.{I}, r FROM log r WHERE {C}",
     "SELECT {I}, data.* FROM log WHERE {C}",
@@ -94,7 +97,7 @@ def message(rng: random.Random, batch: int) -> str:
         "l": [some({"t": 1, "T": number()})],
         "o": some({"n": number(), "N": number(), **({"deep": {"k": number()}} if batch else {})}),
         "ok": rng.random() < 0.5,
-        'a "b': number(),
+        rng.choice(['a "b', "c", "d"]): number(),
         "unset": None,
     }
     if batch >= 1:
@@ -103,7 +106,7 @@ def message(rng: random.Random, batch: int) -> str:
         data["last"] = number()
     late = {"late": some({"j": 1, "k": number()})} if batch else {}
     row = some({"n": number(), "data": some(data), "main": {"n": number(), "s": kind, **late}})
-    text = json.dumps(row, separators=rng.choice([(",", ":"), (" , ", " : ")]))
+    text = json.dumps(row, ensure_ascii=rng.random() < 0.3, separators=rng.choice([(",", ":"), (" , ", " : ")]))
     old, new = rng.choice([('"t"', r'"\u0074"'), ('"T"', '"T":99,"T"'), ('"o"', '"o":{"n":98},"o"'), ('"data"', r'"d\u0061ta"')])
     return text.replace(old, new) if rng.random() < 0.3 else text
 
@@ -157,14 +160,17 @@ def condition(rng: random.Random, depth: int = 2) -> str:
 
 def statement(rng: random.Random, templates: list[str]) -> str:
     f, g = rng.choices(FIELDS, k=2)
-    return rng.choice(templates).format(F=f, G=g, I=rng.choice(INTEGERS), C=condition(rng), D=condition(rng))
+    number = rng.choice(["12", "012", "1_2", "'12'", "12.0", "0"])
+    text = rng.choice(["'trade'", "'it''s }é'", "$$trade$$", r"e'tr\x61de'"])
+    equality = rng.choice([f"{rng.choice(INTEGERS)} = {number}", f"{text} = data.s"])
+    return rng.choice(templates).format(F=f, G=g, I=rng.choice(INTEGERS), C=condition(rng), D=condition(rng), E=equality)
 
 
 def outcome(command: list[str]) -> tuple[int, str, list[list[str]]]:
     """The status, the messages without times and without advice that releases lack, and the sorted rows of each statement."""
     done = subprocess.run(command, capture_output=True, text=True, check=False, env={**os.environ, "TZ": "Asia/Tokyo"})
     results = [sorted(result.splitlines()) for result in done.stdout.split('{"end_of_result":1}\n')]
-    return done.returncode, re.sub(r"[-\d]+T[:.\d]+Z |the number can change .* AS name; ", "", done.stderr), results
+    return done.returncode, re.sub(r"[-\d]+T[:.\d]+Z |; the number can change .* AS name", "", done.stderr), results
 
 
 def main() -> int:
