@@ -25,7 +25,8 @@ FIELDS = [
     *INTEGERS,
     *["data.s", "data.x", "data.p::DOUBLE", "data.b", "data.b[0]", "(data.b->>'$.T')", "data.b.T", "data.l", "data.l[1].T"],
     *["data.o", "data.o.deep", "data.ok", "data.unset", 'data."a ""b"', "DATA.O.deep.K", "data['t']", "(data).s"],
-    *["data.s.upper()", "data.o.to_json()", "data.o IS NULL", "data IS NULL", "sc_time", "list_transform([1], lambda i: i + data.t)"],
+    *["data.s.upper()", "data.o.to_json()", "data.o IS NULL", "data IS NULL", "sc_time"],
+    "list_transform([1], lambda i: i + data.t)",
 ]
 # F and G are fields, I is an integer field, C and D are conditions, and E is an equality.
 USUAL = [
