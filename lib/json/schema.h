@@ -48,7 +48,7 @@ struct sc_column {
 	uint8_t precision, scale;   /* decimal: all digits, and those after the point */
 	enum sc_column_guess guess; /* string; 0 if the type is known */
 	bool overflow;         /* json: holds an object of the row's keys that are not columns */
-	bool numbers;          /* json: an inference found numbers in it; not part of the type */
+	bool numbers;          /* an inference found numbers in json, or fractions in a string; not part of the type */
 	uint8_t strings;       /* string: the form that an inference found (json/strings.h); likewise */
 	/* A struct's fields; a list's one "item"; a map's one "value" (keys are strings); else NULL. */
 	struct sc_schema *children;
