@@ -62,6 +62,7 @@ struct sc_feed_source {
 	bool post;      /* this request has --data */
 	bool reuse;     /* the next attempt continues this one, at `url` */
 	bool anonymous; /* a redirect has left the origin */
+	int64_t begun_us; /* this attempt */
 	unsigned redirects;
 };
 

@@ -139,13 +139,22 @@ static void take_last_line(struct sc_feed_connection *c, struct sc_client_ended 
 		on_batch(c);
 }
 
+/* By the clock that dates outages, but a step of that clock does not count. */
+static int64_t handshake_us(const struct sc_feed_connection *c,
+			    const struct sc_client_opened *opened)
+{
+	const int64_t took_us = sc_wall_us() - c->source.begun_us;
+
+	return MIN(MAX(took_us, 0), (opened->took_ms + 1) * 1000);
+}
+
 static void on_opened(void *arg, const struct sc_client_opened *opened)
 {
 	struct sc_feed_connection *c = arg;
 
 	c->opened_us = sc_mono_us();
 	c->needs_fresh_start = c->is_ignored = false;
-	c->handshake_us = (opened->took_ms + 1) * 1000;
+	c->handshake_us = handshake_us(c, opened);
 	c->refusal = (struct sc_feed_refusal){ .timer = c->refusal.timer };
 	sc_err_clear(&c->reconnect);
 	sc_feed_negotiate_opened(c, opened->format);

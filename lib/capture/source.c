@@ -216,6 +216,7 @@ void sc_feed_source_prepare(void *connection)
 	struct sc_err err;
 	int rc;
 
+	s->begun_us = sc_wall_us();
 	if (s->reuse) {
 		s->reuse = false;
 		rc = begin(c, &err);
