@@ -61,6 +61,19 @@ agree() { # ARGUMENT...
 	agree --where '.n | until(. <= 4000; .)' --count 4000
 }
 
+@test "a search that has ended does not wait for nested loops over a large row" {
+	# shellcheck disable=SC2016 # variables of jq
+	local loops='reduce (.a[] as $x | .a[] as $y | .a[]) as $z (.n; .) == 8990'
+
+	jq -nc 'range(1; 12000) | {d: {n: ., a: [range(if . == 9000 then 9000 else 1 end)]}, pad: ("x" * 500)}' |
+		sc-log append -q --create books
+	sc-seal -q books --force
+	for where in ".d | $loops" "getpath([\"d\"]) | $loops"; do
+		run -0 --separate-stderr timeout -s KILL 60 sc-catchup books --count 1 --where "$where"
+		[[ $output == '[8990,'* ]]
+	done
+}
+
 @test "no thread reads ~/.jq" {
 	echo 'def sqrt: 0;' >.jq
 	HOME=$PWD run -0 --separate-stderr sc-catchup sealed/t --where '(.n | sqrt) == 100'

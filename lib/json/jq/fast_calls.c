@@ -95,8 +95,11 @@ static bool append_scratch(struct sc_fast *f, const char *data, size_t len)
 static bool run_engine(struct sc_fast *f, struct sc_span request)
 {
 	const struct sc_jq_run *run;
-	int rc = sc_jq_engine_run(f->calls->engine, request, &run);
+	int rc;
 
+	if (f->small && request.len > SC_JQ_AHEAD_BYTES_MAX)
+		return false;
+	rc = sc_jq_engine_run(f->calls->engine, request, &run);
 	if (rc < 0) {
 		f->raised = rc == SC_E_DATA && run->raised && !run->list_count;
 		return f->raised;

@@ -612,7 +612,7 @@ enum sc_jq_verdict sc_jq_test(struct sc_jq_tester *tester, struct sc_span text)
 		tester->fast.misled = false;
 		return SC_JQ_UNDECIDED;
 	}
-	if (verdict != SC_JQ_UNDECIDED || !tester->engine)
+	if (verdict != SC_JQ_UNDECIDED || !tester->engine || text.len > SC_JQ_AHEAD_BYTES_MAX)
 		return verdict;
 	/* The program's own fast path has higher limits, and can print any result. */
 	if (tester->fast.deferred)

@@ -112,6 +112,8 @@ int sc_jq_rewrite(const char *program, struct sc_bytes *out, bool *ret_inexact, 
 const char *sc_jq_skip_code(const char *code, const char *stops);
 /* Whether CODE, a part of a C string, may run in any thread, and on inputs that are never asked for. */
 bool sc_jq_is_pure(struct sc_span code);
+/* A tester gives libjq no larger input: nested loops over it may take minutes, and cannot be interrupted. */
+#define SC_JQ_AHEAD_BYTES_MAX 4096
 
 /*
  * An engine is a program without a fast path, for use by one thread at a time; sc_jq_free frees it.
