@@ -223,7 +223,7 @@ static void put_event(struct sc_jsonw *w, enum type type, const struct sc_outage
 {
 	char offsets[48];
 
-	if (event->last_offset > event->next_offset)
+	if (event->last_offset > event->next_offset || (event->last_offset && type == LOSS))
 		snprintf(offsets, sizeof(offsets), "%" PRIu64 " to %" PRIu64, event->next_offset,
 			 event->last_offset);
 	else
