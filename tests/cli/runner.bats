@@ -8,6 +8,8 @@ setup() {
 	touch lib/sc/libsc.map
 	(cd "$SC_ROOT" && cp --parents -t "$OLDPWD" tests/run.sh tests/lib/tiers.bash tests/released/{checkout.sh,accept.py})
 	printf '%s\n' 'quick long long cli/*' 'long release release cli/a: slow (very*' 'release - - toolchain/*' >tests/tiers.txt
+	# These cases can end before the watchdog of bats 1.11 has set its trap, and bats then waits for the whole time limit.
+	sed -i 's/^export BATS_TEST_TIMEOUT=.*/unset BATS_TEST_TIMEOUT/' tests/run.sh
 	: >tests/released/differences.txt
 	product 1
 }

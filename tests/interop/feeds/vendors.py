@@ -60,7 +60,8 @@ class BinanceUser(Mock):
 
     def check_request(self, request):
         path, _, events = request.path.partition("&events=")
-        require(path == self.path and {"ORDER_TRADE_UPDATE", "listenKeyExpired"} <= set(events.split("/")), "request", request.path)
+        has_events = {"ORDER_TRADE_UPDATE", "listenKeyExpired"} <= set(events.split("/"))
+        require(path == self.path and has_events, "request", request.path)
 
     async def dismiss(self):
         self.farewell = {"e": "listenKeyExpired", "listenKey": self.key}
@@ -135,7 +136,10 @@ class Alpaca(Mock):
     needs = {"--reply": "login", "--map": "rows", "--reconnect-on": "reconnect"}
     farewell = [{"T": "error", "code": 407, "msg": "slow client"}]
     lasting = {REASON: [{"T": "error", "code": 402, "msg": REASON}]}
-    refusals = coded(lambda code, cause: [{"T": "error", "code": code, "msg": cause}], {400: "invalid syntax", 405: "symbol limit"})
+    refusals = coded(
+        lambda code, cause: [{"T": "error", "code": code, "msg": cause}],
+        {400: "invalid syntax", 405: "symbol limit"},
+    )
     temporary = coded(
         lambda code, cause: [{"T": "error", "code": code, "msg": cause}],
         {404: "auth timeout", 406: "connection limit exceeded", 407: "slow client", 500: "internal error"},
