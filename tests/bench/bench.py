@@ -568,8 +568,7 @@ BENCHES = {"fanout": bench_fanout, "lagging": bench_lagging, "bulk": bench_bulk,
            "arrow": lambda b: bench_arrow(b, record, missing),
            **pipeline_benches(record, missing)}
 # These must fit into 22 minutes on two cores.
-DEFAULT_GROUPS = ("capture", "standby", "append", "bulk", "durable", "fanout", "transfer", "search", "s3_replay", "questions",
-                  "streams")
+DEFAULT_GROUPS = ("capture", "standby", "append", "bulk", "durable", "transfer", "search", "s3_replay", "questions", "streams")
 
 
 def main():
