@@ -23,27 +23,13 @@ static inline const char *skip_digits(const char *p)
 	return p;
 }
 
-/* P follows the opening quote. */
-static inline const char *skip_string(struct sc_scan *s, const char *p)
-{
-#ifdef SC_SCAN_VECTOR
-	unsigned stops = s->end - p >= 16 ? sc_scan_stops(p) : 0;
-
-#pragma GCC unroll 16
-	for (int i = 0; i < 16; i++)
-		if (stops >> i & 1)
-			return p[i] == '"' ? p + i + 1 : sc_scan_string_rest(s, p + i);
-#endif
-	return sc_scan_string(s, p);
-}
-
 static inline const char *skip_scalar(struct sc_scan *s, const char *p)
 {
 	const char *end;
 	enum sc_json_kind kind;
 
 	if (*p == '"')
-		return skip_string(s, p + 1);
+		return sc_scan_short(s, p + 1);
 	if (!sc_scan_is_digit(*p))
 		return sc_scan_value(s, p, &kind);
 	end = *p == '0' ? p + 1 : skip_digits(p + 1);
@@ -54,7 +40,7 @@ static inline const char *skip_scalar(struct sc_scan *s, const char *p)
 
 static inline const char *skip_key(struct sc_scan *s, const char *p)
 {
-	p = *p == '"' ? skip_string(s, p + 1) : NULL;
+	p = *p == '"' ? sc_scan_short(s, p + 1) : NULL;
 	return p && *p == ':' ? p + 1 : NULL;
 }
 

@@ -206,29 +206,12 @@ const char *sc_scan_literal(struct sc_scan *s, const char *p, enum sc_json_kind 
 	return sc_scan_fail(s, SC_FAULT_VALUE, p);
 }
 
-/*
- * sc_scan_string for a key. Rows repeat their keys, so a branch for each length is predictable, and
- * the processor can read on without waiting for the comparison.
- */
-static inline const char *scan_name(struct sc_scan *s, const char *p)
-{
-#ifdef SC_SCAN_VECTOR
-	unsigned stops = s->end - p >= 16 ? sc_scan_stops(p) : 0;
-
-#pragma GCC unroll 16
-	for (int i = 0; i < 16; i++)
-		if (stops >> i & 1)
-			return p[i] == '"' ? p + i + 1 : sc_scan_string_rest(s, p + i);
-#endif
-	return sc_scan_string(s, p);
-}
-
 /* "key" : with white space around the colon; P is at the quote; returns the place of the value. */
 static const char *scan_key(struct sc_scan *s, const char *p)
 {
 	if (*p != '"')
 		return sc_scan_fail(s, SC_FAULT_KEY, p);
-	p = scan_name(s, p + 1);
+	p = sc_scan_short(s, p + 1);
 	if (!p)
 		return NULL;
 	p = sc_scan_blanks(s, p);

@@ -272,4 +272,21 @@ static inline const char *sc_scan_value(struct sc_scan *s, const char *p,
 	return sc_scan_literal(s, p, ret_kind);
 }
 
+/*
+ * sc_scan_string for a key or a short value. Rows repeat their lengths, so a branch for each is
+ * predictable, and the processor can read on without waiting for the comparison.
+ */
+static inline const char *sc_scan_short(struct sc_scan *s, const char *p)
+{
+#ifdef SC_SCAN_VECTOR
+	unsigned stops = s->end - p >= 16 ? sc_scan_stops(p) : 0;
+
+#pragma GCC unroll 16
+	for (int i = 0; i < 16; i++)
+		if (stops >> i & 1)
+			return p[i] == '"' ? p + i + 1 : sc_scan_string_rest(s, p + i);
+#endif
+	return sc_scan_string(s, p);
+}
+
 #endif
