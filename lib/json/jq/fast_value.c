@@ -215,9 +215,14 @@ static unsigned compare_escaped(struct sc_span a, struct sc_span b)
 	return order;
 }
 
+/* A double keeps any 15 digits, and any integer below 2^53, such as a time in microseconds. */
+static bool is_surely_exact(const struct sc_real_plain *plain)
+{
+	return plain->mantissa < (plain->scale ? INT64_C(1000000000000000) : INT64_C(1) << 53);
+}
+
 bool sc_fast_real(const struct sc_fast_value *v, double *ret_real)
 {
-	const int64_t always_exact = 1000000000000000; /* up to 15 digits */
 	struct sc_real_plain plain = { 0 };
 
 	if (v->origin == SC_FAST_COMPUTED) {
@@ -226,7 +231,7 @@ bool sc_fast_real(const struct sc_fast_value *v, double *ret_real)
 	}
 	if (!sc_fast_is_number(v->kind))
 		return false;
-	if (sc_real_scan(v->text, &plain) == v->text.len && plain.mantissa < always_exact)
+	if (sc_real_scan(v->text, &plain) == v->text.len && is_surely_exact(&plain))
 		sc_real_divide(&plain, ret_real);
 	else if (!sc_number_exact(v->text, ret_real) || fabs(*ret_real) >= SC_JQ_BIG)
 		return false;
