@@ -17,6 +17,7 @@ s3.rules, read at each request, is a JSON object with the members of the class R
 
 import argparse
 import base64
+import functools
 import hashlib
 import hmac
 import html
@@ -102,8 +103,14 @@ def element(name: str, *content: object) -> str:
     return f"<{name}>{''.join(map(str, content))}</{name}>"
 
 
+@functools.lru_cache(maxsize=8)
+def digest_of(algorithm: str, data: bytes) -> bytes:
+    """Cached, because each request for a range needs the digests of the whole object."""
+    return hashlib.new(algorithm, data).digest()
+
+
 def checksum(algorithm: str, data: bytes) -> str:
-    return base64.b64encode(hashlib.new(algorithm, data).digest()).decode()
+    return base64.b64encode(digest_of(algorithm, data)).decode()
 
 
 def is_served(file: Path) -> bool:
@@ -154,7 +161,7 @@ class Request:
             digests = [hashlib.md5(data[at : at + size]).digest() for at in range(0, len(data), size)]
             data, suffix = b"".join(digests), f"-{len(digests)}"
         salt = b"key" if self.rules.encrypted else b""
-        return f'"{hashlib.md5(salt + data).hexdigest()}{suffix}"'
+        return f'"{digest_of("md5", salt + data).hex()}{suffix}"'
 
     def action(self) -> str:
         if "delete" in self.query:
