@@ -17,6 +17,7 @@ s3.rules, read at each request, is a JSON object with the members of the class R
 
 import argparse
 import base64
+import contextlib
 import functools
 import hashlib
 import hmac
@@ -361,6 +362,10 @@ class Handler(BaseHTTPRequestHandler):
 
     protocol_version = "HTTP/1.1"
     disable_nagle_algorithm = True
+
+    def handle(self) -> None:
+        with contextlib.suppress(ConnectionError):  # sc abandons a prefetch that stalls for a second
+            super().handle()
 
     def disturb(self) -> bool:
         """Applies the rules hold and first_read. True: the request is finished."""
