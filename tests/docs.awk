@@ -2,6 +2,8 @@
 #   known  a file of the options described so far: label, tag and text. Those described here are appended.
 #   label  how later blocks refer to this one
 #   names  if set, describe exactly these options, without titles
+#   old    a file with the block as the page has it now. The explanations under its options are kept.
+#   page   the page's name, for errors
 
 # The text without its limits and default.
 function stem(text) {
@@ -9,7 +11,42 @@ function stem(text) {
 	return text
 }
 
+function fail(message) {
+	print "docs: " page ": " message >"/dev/stderr"
+	failed = 1
+}
+
+# The long name in ".It Fl n , Fl \-count Ar N", without its dashes.
+function option_name(item,    word) {
+	gsub(/\\/, "", item)
+	split(item, word, " ")
+	return substr(word[4] == "," ? word[6] : word[3], 2)
+}
+
+# An explanation runs from the first .Pp of an option's item to the end of that item, and may contain lists.
+function read_explanations(    line, depth, name, lines) {
+	while ((getline line <old) > 0) {
+		if (depth == 1 && line ~ /^\.(It|El)( |$)/) {
+			name = line ~ /^\.It Fl / ? option_name(line) : ""
+			lines = 0
+			if (name in explanation)
+				fail("--" name " is listed twice")
+		} else if (!name) {
+			if (line !~ /^(\.(Sy|Bl|Fl) |\.Pp$|\(|None besides)/)
+				fail("move this line under an option or out of the block: " line)
+		} else if (line == ".Pp" || name in explanation) {
+			explanation[name] = explanation[name] "\n" line
+		} else if (++lines == 2) {
+			fail("the explanation of --" name " must begin with .Pp")
+		}
+		depth += (line ~ /^\.Bl /) - (line == ".El")
+	}
+	if (depth)
+		fail(".Bl and .El do not pair in a block of options")
+}
+
 BEGIN {
+	read_explanations()
 	while ((getline line <known) > 0) {
 		split(line, field, "\t")
 		key = field[2] stem(field[3])
@@ -29,14 +66,14 @@ BEGIN {
 	flag = $4 == "," ? $6 : $3
 	getline text
 	key = tag stem(text)
-	name = substr(flag, 3)
-	gsub(/\\/, "", name)
+	name = option_name(tag)
 	if (names && !(name in wanted))
 		next
 	missing--
 	notes = substr(text, length(stem(text)) + 2)
 	sub(/\.$/, "", notes)
-	if (!names && key in where && (text == described[key] || notes)) {
+	shared = !names && key in where && (text == described[key] || notes)
+	if (shared && !(name in explanation)) {
 		group = where[key]
 		if (group in flags)
 			flags[group] = flags[group] (flags[group] ~ /\)$/ ? ",\n" : " ,\n")
@@ -48,8 +85,10 @@ BEGIN {
 	if (!open)
 		print (title ? (printed ? ".Pp\n" : "") title "\n" : "") ".Bl -tag -width Ds"
 	open = printed = 1
-	print tag "\n" text
-	print label "\t" tag "\t" text >>known
+	print tag "\n" text explanation[name]
+	delete explanation[name]
+	if (!shared)
+		print label "\t" tag "\t" text >>known
 }
 
 END {
@@ -63,5 +102,7 @@ END {
 		print ".El"
 	if (!count && !printed)
 		print "None besides the common ones."
-	exit names && missing
+	for (name in explanation)
+		fail("--" name " is explained, but its block has no such option; move or delete the text")
+	exit failed || (names && missing)
 }

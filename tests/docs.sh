@@ -2,7 +2,7 @@
 # Documents against code: `tests/docs.sh check` compares, `tests/docs.sh update` writes (`make check-docs`, `make docs`).
 #
 # completions/PROGRAM.bash and completions/_PROGRAM are what PROGRAM --print-completion prints. In man/PROGRAM.1 these
-# blocks are filled from the program's table; what stands between the markers is generated:
+# blocks are filled from the program's table, keeping the explanations written under its options (man/README):
 #     .\" BEGIN OPTIONS            all options, of a program with verbs: those that all verbs have
 #     .\" BEGIN OPTIONS append     the options of the verb append
 #     .\" END
@@ -37,7 +37,8 @@ same() {
 # options PROGRAM [VERB]: the complete list.
 options() { "$build/bin/$1" ${2:+"$2"} --print-man-options; }
 
-# block PROGRAM HEADING KIND ARGUMENTS: what belongs between the markers. $work/known collects the described options.
+# block PROGRAM HEADING KIND ARGUMENTS PAGE: what belongs between the markers, given that $work/old is there now.
+# $work/known collects the described options.
 block() {
 	local call=("$1" "$4") label="No As for Cm $4" names=
 
@@ -48,7 +49,8 @@ block() {
 	case $3 in
 	OPTIONS | SHARED)
 		options "${call[@]}" >"$work/options" &&
-			awk -v known="$work/known" -v label="$label" -v names="$names" -f tests/docs.awk "$work/options"
+			awk -v known="$work/known" -v label="$label" -v names="$names" -v old="$work/old" -v page="$5" \
+				-f tests/docs.awk "$work/options"
 		;;
 	FILES) "$build/interop-bin/layout" man ;;
 	*) return 1 ;;
@@ -57,21 +59,24 @@ block() {
 
 # fill PROGRAM PAGE: the page with its blocks filled.
 fill() {
-	local line heading='' inside=
+	local line heading='' inside='' marker old
 
 	cp "$work/shared" "$work/known"
 	while IFS= read -r line; do
 		[[ $line != '.Ss '* ]] || heading=${line#.Ss }
 		if [[ $line =~ ^\.\\\"\ BEGIN\ ([A-Z]+)(\ ([a-z: -]+))?$ ]]; then
 			[[ -z $inside ]] || return 1
-			inside=1
+			inside=1 marker=("${BASH_REMATCH[1]}" "${BASH_REMATCH[3]}") old=
 			printf '%s\n' "$line"
-			block "$1" "$heading" "${BASH_REMATCH[1]}" "${BASH_REMATCH[3]}" || return 1
 		elif [[ $line == '.\" END' ]]; then
 			[[ -n $inside ]] || return 1
 			inside=
+			printf '%s' "$old" >"$work/old"
+			block "$1" "$heading" "${marker[@]}" "$2" || return 1
 			printf '%s\n' "$line"
-		elif [[ -z $inside ]]; then
+		elif [[ -n $inside ]]; then
+			old+=$line$'\n'
+		else
 			printf '%s\n' "$line"
 		fi
 	done <"$2"
@@ -82,7 +87,7 @@ check_blocks() { # PROGRAM PAGE
 	if fill "$1" "$2" >"$work/page"; then
 		same "$work/page" "$2"
 	else
-		fail "$2: its BEGIN and END lines do not pair, or name what the program does not have"
+		fail "$2: left unchanged; if no reason is given above, its BEGIN and END lines do not pair or name what the program lacks"
 	fi
 }
 

@@ -25,9 +25,30 @@ flags() {
 	} | sed -nE '/^Examples:/,/^$/d; s/^  (-[a-zA-Z], |    )(--[a-z-]+).*/\2/p' | sort -u
 }
 
-# prose PAGE: a page without what is generated
-prose() {
-	awk '/^\.\\" BEGIN/ { skip = 1 } /^\.\\" END/ { skip = 0 } !skip' "$1"
+# regenerate LINE...: sc-pub's block of options, if its list had these lines and sc(7) described --idle and --ping.
+regenerate() {
+	sc-pub --print-man-options >table
+	: >known
+	awk -v known=known -v label=shared -v names='idle ping' -v old=/dev/null -f "$SC_TESTS/docs.awk" table >/dev/null
+	printf '%s\n' '.Bl -tag -width Ds' "$@" .El >old
+	awk -v known=known -v old=old -v page=page -f "$SC_TESTS/docs.awk" table
+}
+
+@test "make docs keeps the explanation of an option, and renews its generated lines" {
+	explanation=$'.Pp\nMine.\n.Bl -tag -width Ds\n.It Fl \\-bare\nNested.\n.El\nLast.'
+	run -0 regenerate '.It Fl \-idle' .Pp 'Shared.' '.It Fl \-producer Ar OLD' 'Stale help.' "$explanation"
+	[[ $output == *"$(grep -A1 '^\.It.*-producer ' table)"$'\n'"$explanation"$'\n.It '* ]]
+	[[ $output == *"$(grep -A1 '^\.It.*-idle ' table)"$'\n.Pp\nShared.\n'* ]]
+	[[ $output == *$'.It shared\n.Fl \\-ping\n.El' && $output != *Stale* ]]
+}
+
+@test "make docs fails rather than drop an explanation" {
+	run -1 regenerate '.It Fl \-gone' 'Help.' .Pp 'Mine.'
+	[[ $output == *'--gone is explained, but its block has no such option'* ]]
+	run -1 regenerate '.It Fl \-bare' 'Help.' 'Mine.'
+	[[ $output == *'the explanation of --bare must begin with .Pp'* ]]
+	run -1 regenerate 'Mine.'
+	[[ $output == *'move this line under an option or out of the block: Mine.'* ]]
 }
 
 @test "every page that a page refers to exists" {
@@ -73,8 +94,8 @@ prose() {
 		name=$(basename "$page")
 		# .Fl \-name of this program, or of one that the sentence names: any program's is good
 		{
-			prose "$page" | grep -oE 'Fl \\-[a-z\\-]+' | sed -E 's/^Fl \\-/--/; s/\\-/-/g'
-			prose "$page" | grep -oE '(^|[ (`])--[a-z][a-z-]+' | tr -d ' (`'
+			grep -oE 'Fl \\-[a-z\\-]+' "$page" | sed -E 's/^Fl \\-/--/; s/\\-/-/g'
+			grep -oE '(^|[ (`])--[a-z][a-z-]+' "$page" | tr -d ' (`'
 		} | sort -u | grep -vxFf all.flags | while read -r flag; do
 			[[ $flag == --no-* ]] && flag=--${flag#--no-}
 			[[ $flag == @(--name|--unbuffered|--profile|--icsv|--ojsonl|--cflags|--libs|--static|--now|--address|--port) ]] && continue # a placeholder; flags of jq, aws, mlr, pkg-config, systemctl and websocketd
