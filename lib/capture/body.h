@@ -2,7 +2,7 @@
  * capture/body.h: the request body of --data, which is JSON, a form or plain text by its start.
  *
  * Errors    SC_E_NOMEM.
- * Source    man/sc-capture.1, "POST requests".
+ * Source    man/sc-capture.1, --data.
  */
 #ifndef SC_CAPTURE_BODY_H
 #define SC_CAPTURE_BODY_H

@@ -4,7 +4,7 @@
  * CURSOR is JSON, or empty before there is a value. Results are appended to OUT.
  *
  * Errors    SC_E_NOMEM.
- * Source    man/sc-capture.1, "RESUMING".
+ * Source    man/sc-capture.1, --resume.
  */
 #ifndef SC_CAPTURE_TEMPLATE_H
 #define SC_CAPTURE_TEMPLATE_H
