@@ -5,7 +5,7 @@
  * Units     ms.
  * Errors    only opening and restoring can fail; a failed upload is a warning and is retried.
  * Safety    the loop's thread. Restoring and finishing block, so they run outside the loop.
- * Source    man/sc-sub.1, "Backup in S3".
+ * Source    man/sc-sub.1, --cursor-uri.
  *
  * Only what the cursor file already holds is uploaded, one upload at a time.
  */

@@ -7,7 +7,7 @@
  * Errors    through the hook: what the archive says, what the session says of it (a gap that nobody
  *           holds), SC_E_NOLOG no archive is known, or there is none.
  * Safety    the loop's thread, which never waits for the archive.
- * Source    streamcast-wire 14; man/sc-sub.1, "CATCHING UP".
+ * Source    streamcast-wire 14; man/sc-sub.1, --catch-up.
  *
  * Memory does not grow with the range (history/feed.h); rows that were not asked for yet are not read.
  */
