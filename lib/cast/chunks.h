@@ -5,7 +5,7 @@
  * Units     offsets count rows from 1; sizes in bytes.
  * Errors    SC_E_NOMEM.
  * Safety    one thread. A zeroed cache is empty, and a zeroed hint is valid.
- * Source    man/sc-serve.1, "SLOW SUBSCRIBERS".
+ * Source    man/sc-serve.1, --ring.
  *
  * A committed row never changes and an offset is never reused, so no chunk needs invalidation.
  * Subscribers hold no references: a stalled one cannot pin a chunk.
