@@ -6,7 +6,7 @@
  * Errors    SC_E_NOLOG, SC_E_USAGE (names), SC_E_IO.
  * Safety    reads and waits: any thread, each with a handle of its own; sc_ds_logs_turn: one
  *           thread.
- * Source    log/log.h; man/sc-streams.1, "LOGS".
+ * Source    log/log.h; man/sc-streams.1, --log.
  */
 #ifndef SC_DURABLE_SERVER_HTTP_LOG_H
 #define SC_DURABLE_SERVER_HTTP_LOG_H

@@ -6,7 +6,7 @@
  * Errors    SC_E_CONFIG with file and line; SC_E_IO, SC_E_NOLOG.
  * Safety    one thread.
  * Source    RFC 6750 (bearer), RFC 7617 (basic: the password is the token); man/sc-serve.1 and
- *           man/sc-streams.1, "TOKENS".
+ *           man/sc-streams.1, --token-file.
  *
  * One token a line, with one of the program's words in front; without a word it is what the last
  * of them says. '#' starts a comment line. The file is read again when it has changed; a file that
