@@ -323,7 +323,14 @@ static bool pass_damage(struct sc_catchup *c, const struct sc_err *damage)
  */
 static bool skips_server_rows(const struct sc_catchup *c, uint64_t next)
 {
-	return c->server_first && next > c->server_first && next > sc_session_resume(c->session);
+	struct sc_feed_info info;
+
+	if (next <= sc_session_resume(c->session))
+		return false;
+	if (c->server_first)
+		return next > c->server_first;
+	return sc_feed_info(c->feed, &info, NULL) == 1 &&
+	       sc_session_may_end_before(c->session, info.stream_id, next);
 }
 
 /* Ends the round at a hole: the server may have those rows, unless it has just refused them. */
@@ -333,11 +340,26 @@ static int end_at_hole(struct sc_catchup *c, uint64_t first, uint64_t next, stru
 	return c->rows ? 0 : refuse_hole(c, first, next, err);
 }
 
+static int refuse_skip(const struct sc_catchup *c, uint64_t first, struct sc_err *err)
+{
+	sc_err_set(err, SC_E_REFUSED, "cannot catch up",
+		   "the server refuses offset %llu, where the archive '%s' continues with another "
+		   "copy of the log",
+		   (unsigned long long)first, c->shown.data);
+	sc_err_next(err, "raise --max-replay of the server, or subscribe to the archive's owner");
+	sc_err_cause(err, SC_CAUSE_GAP);
+	sc_err_field_u64(err, "first", first);
+	return SC_E_REFUSED;
+}
+
 /* The archive has more, so this round does not show that it lags, and does not count. */
 static int end_at_skip(struct sc_catchup *c, struct sc_err *err)
 {
+	c->next = sc_session_resume(c->session);
 	sc_session_cancel_round(c->session);
-	return end_at_hole(c, sc_session_resume(c->session), c->server_first, err);
+	if (c->server_first)
+		return end_at_hole(c, c->next, c->server_first, err);
+	return sc_session_request_end(c->session) || c->rows ? 0 : refuse_skip(c, c->next, err);
 }
 
 static void read_on(struct sc_catchup *c)

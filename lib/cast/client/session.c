@@ -41,6 +41,9 @@ struct sc_session {
 	bool may_rewind;           /* the last greeting resolved a fallback of "earliest" */
 	uint64_t rewound_from;     /* the server's earliest offset, while the archive is opened */
 	bool nothing_older;        /* the archive has no row below that */
+	uint64_t server_end;       /* by the last greeting; 0: there was none */
+	bool end_is_current;       /* that greeting followed the refusal */
+	bool end_is_wanted;
 	bool where_known;
 	struct sc_where *where; /* the filter in the URL, for archived rows; NULL: none */
 };
@@ -216,6 +219,11 @@ static int parse_greeting(struct sc_session *s, struct sc_span message, bool bin
 		s->has_end = had_end; /* the session may continue on another server */
 		return rc;
 	}
+	/* Without a stream id, the archive is a mirror's, whose gaps say nothing about the server. */
+	s->server_end = s->greeting.has_end && s->greeting.stream_id.len ? s->greeting.end_offset
+									 : UINT64_MAX;
+	s->end_is_current = true;
+	s->end_is_wanted = false;
 	s->sc_archive = s->greeting.sc_archive.len != 0;
 	at = s->sc_archive ? s->greeting.sc_archive : s->greeting.archive;
 	if (at.len && !memchr(at.data, 0, at.len)) {
@@ -429,6 +437,7 @@ static enum sc_session_verdict judge_old(struct sc_session *s, const struct sc_r
 		return SC_VERDICT_FAIL;
 	}
 	s->round++;
+	s->end_is_current = false;
 	s->refusal = *refusal;
 	if (refusal->archive[0] && !s->sc_archive) {
 		sc_bytes_clear(&s->archive);
@@ -700,6 +709,23 @@ uint64_t sc_session_server_first(const struct sc_session *s, const char *stream_
 	const uint64_t first = s->round ? s->refusal.earliest : s->rewound_from;
 
 	return first > s->next && sc_span_is(sc_bytes_span(&s->stream_id), stream_id) ? first : 0;
+}
+
+bool sc_session_may_end_before(const struct sc_session *s, const char *stream_id, uint64_t offset)
+{
+	return offset > s->server_end &&
+	       (!s->stream_id.len || sc_span_is(sc_bytes_span(&s->stream_id), stream_id));
+}
+
+bool sc_session_request_end(struct sc_session *s)
+{
+	s->end_is_wanted = true;
+	return !s->end_is_current;
+}
+
+bool sc_session_needs_end(const struct sc_session *s)
+{
+	return s->end_is_wanted;
 }
 
 int sc_session_archive_end(struct sc_session *s, uint64_t next, struct sc_err *err)

@@ -145,6 +145,11 @@ int sc_session_archived(struct sc_session *session, struct sc_span line, int64_t
 uint64_t sc_session_server_start(const struct sc_session *session, const char *stream_id, uint64_t rows);
 /* The later offset at which the server's rows begin, if its log is STREAM_ID; otherwise, or if unknown, 0. */
 uint64_t sc_session_server_first(const struct sc_session *session, const char *stream_id);
+/* Whether the server's log may be STREAM_ID, and no greeting has shown that it reaches OFFSET. */
+bool sc_session_may_end_before(const struct sc_session *session, const char *stream_id, uint64_t offset);
+/* Asks for a greeting before the next round. False if this round had one. */
+bool sc_session_request_end(struct sc_session *session);
+bool sc_session_needs_end(const struct sc_session *session);
 /* It was read to its end, NEXT: no row is between the last one and that. */
 int sc_session_archive_end(struct sc_session *session, uint64_t next, struct sc_err *err);
 

@@ -434,9 +434,9 @@ static int aim(struct subscription *s, struct sc_err *err)
 static int go_back(struct subscription *s, enum sc_client_next *ret_next, struct sc_err *err)
 {
 	bool located = sc_catchup_located(s->catchup);
+	bool needs_id = sc_delivery_cursor(s->delivery) || sc_session_needs_id(s->session);
 
-	if (s->phase == LIVE &&
-	    (!located || sc_delivery_cursor(s->delivery) || sc_session_needs_id(s->session))) {
+	if (sc_session_needs_end(s->session) || (s->phase == LIVE && (!located || needs_id))) {
 		s->phase = located ? VERIFY_ID : INQUIRE;
 		*ret_next = SC_CLIENT_AT_ONCE;
 		return aim(s, err);
