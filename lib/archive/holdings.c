@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 
 #include "archive/archive_internal.h"
+#include "log/seal/seal.h"
 #include "log/segments.h"
 
 /* The first offset from AT on that was given to a row. A corrupt log may have one at AT. */
@@ -57,11 +58,21 @@ int sc_holdings_write(struct sc_archive *archive, struct sc_err *err)
 	return rc;
 }
 
-/* Rows that an observer has yet to get may not be those that expired, if its store was put back. */
+static bool is_follower(const struct sc_archive *archive)
+{
+	return sc_archive_observes(archive) && sc_log_store(archive->log);
+}
+
+/*
+ * If a store was put back, its rows may not be those that expired. So an observer vouches only for rows
+ * that it has, and a follower only after it has compared a later one.
+ */
 static uint64_t expired_end(const struct sc_archive *archive)
 {
 	struct sc_log_state log;
 
+	if (is_follower(archive) && !sc_ranges_find(&archive->record.held, archive->epoch.floor))
+		return 1;
 	if (sc_archive_observes(archive) && sc_log_state(archive->log, &log, NULL) == 0)
 		return MIN(archive->epoch.floor, log.next_offset);
 	return archive->epoch.floor;
@@ -71,7 +82,6 @@ int sc_holdings_save(struct sc_archive *archive, struct sc_err *err)
 {
 	struct sc_archive_record *record = &archive->record;
 	const struct sc_archive_items *unseen = &archive->unseen;
-	const bool is_follower = sc_archive_observes(archive) && sc_log_store(archive->log);
 	uint64_t end = archive->count ? archive->items[archive->count - 1].last + 1 : 0;
 	uint64_t start = MAX(archive->count ? archive->items[0].first : 1, archive->epoch.floor);
 	struct sc_ranges lost = { .items = NULL };
@@ -84,10 +94,10 @@ int sc_holdings_save(struct sc_archive *archive, struct sc_err *err)
 		archive->unsaved = true;
 	}
 	/* Two replicas can also start one each in the same epoch. */
-	if (is_follower && end < record->end)
+	if (is_follower(archive) && end < record->end)
 		sc_ranges_clip(&record->held, 0, end);
 	/* Only the owner can accept the loss of the last rows, so a follower must not forget them. */
-	if (is_follower && unseen->count)
+	if (is_follower(archive) && unseen->count)
 		end = MAX(end, unseen->items[unseen->count - 1].last + 1);
 	rc = sc_holdings_add(archive, 1, expired_end(archive), err);
 	for (size_t i = 0; rc == 0 && i < unseen->count; i++)
@@ -319,6 +329,28 @@ static void survey_copies(struct sc_removal *r, struct sc_ranges *confirmed,
 		hint_damage(r->archive, rows.first, rows.next);
 }
 
+/*
+ * A follower's trim has relied on uploads that it has no record of, and without one it would accept an
+ * older archive. If sc-seal has the lock, that records them.
+ */
+static void record_uploads(struct sc_archive *archive)
+{
+	struct sc_archive_record stored = { .epoch = 0 };
+	struct sc_seal *seal = NULL;
+	struct sc_err ignored;
+
+	if (sc_seal_open(archive->log, false, &seal, &ignored) < 0)
+		return;
+	/* It may have taken the archive over since that was opened. */
+	if (sc_archive_record_read(archive->log, &stored, &ignored) == 0 &&
+	    stored.epoch < archive->epoch.epoch) {
+		archive->role = SC_ROLE_OBSERVER;
+		(void)sc_holdings_save(archive, &ignored);
+	}
+	sc_archive_record_done(&stored);
+	sc_seal_close(seal);
+}
+
 int sc_holdings_trim(struct sc_log *log, uint64_t before, bool drop_unarchived,
 		     void (*warn)(const struct sc_err *err), struct sc_err *err)
 {
@@ -346,6 +378,9 @@ int sc_holdings_trim(struct sc_log *log, uint64_t before, bool drop_unarchived,
 		rc = require_copies(&removal, err);
 	if (rc == 0)
 		rc = sc_gate_remove(&removal, &next, err);
+	if (rc == 0 && removal.archive && is_follower(removal.archive) &&
+	    removal.archive->record.end < before)
+		record_uploads(removal.archive);
 	sc_archive_close(removal.archive);
 	sc_ranges_done(&confirmed);
 	return rc;

@@ -498,6 +498,20 @@ static bool find_fork_by_count(struct sc_archive *archive, struct sc_fork *ret_f
 	return true;
 }
 
+/* The time of the first row of the oldest segment that can be read. */
+static bool find_oldest_time(struct sc_archive *archive, int64_t *ret_us)
+{
+	struct sc_err ignored;
+	int rc = SC_E_DATA;
+
+	for (size_t i = 0; (rc == SC_E_DATA || rc == SC_E_NOLOG) && i < archive->count; i++) {
+		uint64_t first = MAX(archive->items[i].first, archive->epoch.floor);
+
+		rc = sc_archive_find_row(archive, first, &first, ret_us, &ignored);
+	}
+	return rc == 1;
+}
+
 /*
  * A replica that ends before ARCHIVE begins seems to lag, and its rows seem to have expired there. But
  * times never decrease, so it has another history if its last row is newer than the archive's first.
@@ -516,8 +530,7 @@ static bool find_fork_by_order(struct sc_archive *archive, struct sc_fork *ret_f
 	first = MAX(archive->items[0].first, archive->epoch.floor);
 	if (log.first_offset >= archive->epoch.floor || log.last_offset >= first)
 		return false;
-	if (sc_archive_find_row(archive, first, &first, &archived_us, &ignored) != 1 ||
-	    log.last_us <= archived_us)
+	if (!find_oldest_time(archive, &archived_us) || log.last_us <= archived_us)
 		return false;
 	/* The replica may lack a correction of its times that the archive has. */
 	(void)sc_archive_read_id(archive, &ignored);

@@ -69,6 +69,18 @@ static bool supersedes(const struct sc_archive_record *own, const struct sc_arch
 	return own->epoch && own->epoch == shared->seen_epoch && own->end >= shared->end;
 }
 
+/* A replica that lags may have started OWN without knowing of SHARED, whose rows the store has released. */
+static void warn_if_displaced(const struct sc_site *site, const struct sc_archive_record *own,
+			      const struct sc_archive_record *shared)
+{
+	if (own->end < shared->end && strcmp(own->url, shared->url) != 0)
+		site->o->say(
+			SC_WARNING, NULL,
+			"archive '%s' replaces '%s' for all replicas, but lacks its rows from "
+			"offset %llu on; keep the former archive until sc-seal has uploaded them",
+			own->url, shared->url, (unsigned long long)MAX(own->end, shared->start));
+}
+
 /* TEXT is that of SHARED, before and after. */
 static int publish(struct sc_site *site, const struct sc_log *log, struct sc_archive_record *shared,
 		   const char *etag, struct sc_bytes *text, struct sc_err *err)
@@ -84,8 +96,10 @@ static int publish(struct sc_site *site, const struct sc_log *log, struct sc_arc
 	if (rc == 0 && ours.len && !sc_span_equal(sc_bytes_span(&ours), sc_bytes_span(text))) {
 		sc_descriptor_key(&site->bucket.descriptor, SC_ARCHIVE_RECORD, key);
 		rc = sc_store_put(site->bucket.store, key, ours.data, ours.len, etag, NULL, err);
-		if (rc == 0)
+		if (rc == 0) {
+			warn_if_displaced(site, &own, shared);
 			rc = sc_archive_record_parse(log, sc_bytes_span(&ours), shared, err);
+		}
 		if (rc == 0)
 			rc = sc_archive_record_text(log, shared, text, err);
 	}
