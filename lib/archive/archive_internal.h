@@ -176,6 +176,7 @@ struct sc_archive {
 	uint64_t log_version;     /* the archive's log.json has this one; 0: not checked yet */
 	uint64_t shipped_next;    /* all rows below are there; 0: to be found out */
 	uint64_t disowned_next;   /* the end of the pieces that this handle's takeover discarded, or 0 */
+	uint64_t crossed_next;    /* the end of the pieces that have the log's rows in other commits, or 0 */
 	uint64_t sealed_seen;     /* all segments below this offset are held */
 	uint64_t foreseen_next;   /* in a dry run, rows below would be in segments */
 	uint64_t chained;         /* the log's blocks were found to follow the segment that ends there */

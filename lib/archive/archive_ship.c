@@ -112,7 +112,7 @@ static int has_other_chain(struct sc_archive *archive, struct sc_err *err)
 }
 
 /*
- * Whether the archive ends with a segment of another copy of the log, which got the same rows in other
+ * Whether the archive ends with an object of another copy of the log, which got the same rows in other
  * commits or journals. The log's blocks cannot follow that, so it must first upload a segment. 1, 0.
  */
 static int is_crossed(struct sc_archive *archive, const struct sc_log_state *state,
@@ -121,6 +121,8 @@ static int is_crossed(struct sc_archive *archive, const struct sc_log_state *sta
 	const struct sc_archive_item *item;
 	int rc;
 
+	if (state->sealed_next < archive->crossed_next)
+		return 1;
 	if (!archive->count)
 		return 0;
 	item = &archive->items[archive->count - 1];

@@ -171,6 +171,15 @@ static int release_pieces(struct sc_archive *archive, uint64_t from, struct sc_e
 	return 0;
 }
 
+/* Whether the pieces from offset FROM on have rows that the log has deleted, and so cannot ship again. */
+static bool pieces_have_last_copy(const struct sc_archive *archive, uint64_t from, uint64_t floor)
+{
+	const struct sc_archive_items *ships = &archive->ships;
+	const size_t i = sc_archive_at(ships->items, ships->count, from);
+
+	return i < ships->count && MAX(from, ships->items[i].first) < floor;
+}
+
 /* From where on nothing counts of what the other one put there, or will have: behind what was
  * proved to be in the log, too. */
 static int find_fork(struct sc_archive *archive, uint64_t *ret_from, struct sc_err *err)
@@ -191,6 +200,9 @@ static int find_fork(struct sc_archive *archive, uint64_t *ret_from, struct sc_e
 	*ret_from = gap ? gap : MAX(kept.next_offset, sealed);
 	if (archive->count && archive->items[archive->count - 1].last >= sealed)
 		sealed = archive->items[archive->count - 1].last + 1;
+	if (pieces_have_last_copy(archive, sealed, log.floor))
+		return 0;
+	archive->crossed_next = 0;
 	/* Another copy may have got the same rows in other commits; then this log ships them again. */
 	for (size_t i = ships->count; i-- > 0 && ships->items[i].last >= sealed;) {
 		rc = sc_archive_blocks_chain(archive, &ships->items[i], &hash, err);
@@ -223,6 +235,12 @@ int sc_archive_raise_to_skip(struct sc_archive *archive, uint64_t *next, struct 
 	return rc == SC_E_NOLOG ? 0 : rc;
 }
 
+/* The archive is taken back from a restore, whose offsets are far above the log's. */
+static bool undoes_restore(struct sc_archive *archive, const struct sc_archive_seizure *s)
+{
+	return !s->no_jump && !s->jump_given && archive->record.epoch && unused_gap(archive);
+}
+
 /* How many offsets are to be left out, and above which others they have to be. */
 static int find_jump(struct sc_archive *archive, const struct sc_archive_seizure *s,
 		     uint64_t *ret_jump, uint64_t *ret_least, struct sc_err *err)
@@ -237,8 +255,8 @@ static int find_jump(struct sc_archive *archive, const struct sc_archive_seizure
 	*ret_jump = *ret_least = 0;
 	if (s->no_jump || !archive->epoch.epoch)
 		return 0; /* nobody had it, or it is known what that one gave */
-	if (!s->jump_given && archive->record.epoch && unused_gap(archive))
-		return 0; /* it is taken back from a restore, whose offsets are far above ours */
+	if (undoes_restore(archive, s))
+		return 0;
 	*ret_jump = s->jump > SC_RESTORE_JUMP ? s->jump : SC_RESTORE_JUMP;
 	rc = sc_archive_raise_to_skip(archive, &kept.next_offset, err);
 	if (rc < 0)
@@ -283,6 +301,8 @@ static int foresee(struct sc_archive *archive, struct sc_archive_seizure *s, str
 	struct sc_log_state state;
 	int rc = check_part(archive, err);
 
+	if (rc == 0 && s->dry && archive->epoch.epoch)
+		rc = find_fork(archive, &burn.from, err);
 	if (rc == 0)
 		rc = find_jump(archive, s, &jump, &least, err);
 	if (rc == 0)
@@ -445,6 +465,29 @@ static void warn_of_later_start(const struct sc_archive *archive)
 	archive->warn(&warning);
 }
 
+/* The archive cannot show whether the restored log has rows. NEXT is this log's next offset. */
+static void warn_of_reuse(const struct sc_archive *archive, uint64_t next)
+{
+	struct sc_archive_state kept;
+	struct sc_err warning;
+	uint64_t jump;
+
+	if (!archive->warn)
+		return;
+	sc_archive_state(archive, &kept);
+	jump = MAX(kept.next_offset, next) - next + SC_RESTORE_JUMP;
+	sc_err_set(&warning, SC_E_PARTIAL, "undoing a restore of",
+		   "both copies can assign the offsets from %llu on",
+		   (unsigned long long)kept.next_offset);
+	sc_log_err(archive->log, &warning);
+	sc_err_next(&warning,
+		    "if the restored copy was appended to, run: "
+		    "sc-seal %s --archive %s --take-over --jump %llu",
+		    SC_WORD(sc_log_path(archive->log)), sc_store_url(archive->store),
+		    (unsigned long long)jump);
+	archive->warn(&warning);
+}
+
 int sc_archive_seize(struct sc_log *log, const char *url, const struct sc_store_settings *settings,
 		     struct sc_archive_seizure *s, struct sc_archive **ret_archive,
 		     struct sc_err *err)
@@ -467,6 +510,8 @@ int sc_archive_seize(struct sc_log *log, const char *url, const struct sc_store_
 		sc_holdings_warn_if_unmatched(archive);
 	if (rc == 0)
 		warn_of_later_start(archive);
+	if (rc == 0 && undoes_restore(archive, s))
+		warn_of_reuse(archive, s->next);
 	if (rc == 0 && !s->dry)
 		rc = sc_store_check_conditions(sc_archive_writable(archive), archive->prefix, err);
 	/* After the take-over, only a gap that follows a segment would still show these rows as lost. */

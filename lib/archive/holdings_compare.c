@@ -24,6 +24,7 @@ struct search {
 	bool distrust;   /* the record */
 	bool may_lag;    /* a replica, which cannot have been put back without its store */
 	bool has_common; /* some rows were shown to be the same */
+	bool met_damage; /* a later object is damaged or missing, and so has shown nothing */
 };
 
 static enum likeness differs(struct search *s, uint64_t offset)
@@ -186,13 +187,13 @@ static bool ends_in_last_hole(const struct search *s, const struct sc_archive_it
 {
 	struct sc_log *log = s->archive->log;
 	const uint64_t next = item->last + 1;
-	const bool may_precede_skip = item->last < sc_settings_of(log)->next;
+	const bool lacks_later_proof = s->fork->is_unproven || (s->met_damage && !s->has_common);
 	struct sc_archive_state state;
 
 	sc_archive_state(s->archive, &state);
-	if (item->last < state.last_offset && !s->fork->is_unproven)
+	if (item->last < state.last_offset && !lacks_later_proof)
 		return false;
-	if (may_precede_skip || next >= s->log.next_offset)
+	if (next >= s->log.next_offset)
 		return false;
 	return sc_hole_end(log, item->last) && sc_hole_end(log, next);
 }
@@ -210,7 +211,8 @@ static enum likeness compare_in_hole(struct search *s, const struct sc_archive_i
 	if (!may_be_of_original(s, item))
 		return UNKNOWN;
 	chain = sc_blocks_compare_after(s->archive->log, item->last, hash);
-	if (chain == SC_CHAIN_BROKEN)
+	/* The anchor that follows a damaged journal need not have the hash of its last block. */
+	if (chain == SC_CHAIN_BROKEN && (!item->piece || item->last < s->log.sealed_next))
 		return differs(s, first);
 	if (chain == SC_CHAIN_SAME || was_shipped(s, item) || !ends_in_last_hole(s, item))
 		return UNKNOWN;
@@ -256,7 +258,7 @@ static int compare_segment(struct search *s, size_t i, struct sc_err *err)
 	struct sc_archive_ends ends;
 	struct sc_log_proof proof;
 	char lines[sizeof(proof.hash)];
-	bool has_proof;
+	bool has_proof, is_unread;
 	int chain, rc = sc_archive_peek(s->archive, i, &ends, err);
 
 	if (rc < 0)
@@ -272,10 +274,11 @@ static int compare_segment(struct search *s, size_t i, struct sc_err *err)
 	if (has_proof && strcmp(proof.hash, lines) == 0)
 		return SAME;
 	rc = compare_rows(s, &item, err);
-	if (rc == UNKNOWN)
-		rc = compare_in_hole(s, &item, &ends.chain);
 	if (rc == UNKNOWN && overfills_hole(s, &item, ends.rows_after))
 		return differs(s, MAX(item.first, s->log.floor));
+	is_unread = rc == UNKNOWN || (rc == SC_E_DATA && sc_hole_end(log, item.last));
+	if (is_unread && compare_in_hole(s, &item, &ends.chain) == DIFFERENT)
+		return DIFFERENT;
 	/* The hashes of the same offsets differ, so damage only hides where the rows do. */
 	if (rc == SC_E_DATA && s->distrust && has_proof && item.last < s->log.next_offset)
 		return differs(s, item.first);
@@ -317,8 +320,10 @@ static int compare_piece(struct search *s, struct sc_archive_item item, struct s
 	if (item.last < s->log.floor)
 		return compare_join(s, &item, chain);
 	rc = compare_rows(s, &item, err);
-	/* The anchor that follows a damaged journal need not have the hash of its last block. */
-	if (rc == UNKNOWN && item.last < s->log.sealed_next && !was_shipped(s, &item))
+	if (rc == SAME && chain == SC_CHAIN_OTHER)
+		s->archive->crossed_next = MAX(s->archive->crossed_next, item.last + 1);
+	item.piece = true;
+	if (rc == UNKNOWN && !was_shipped(s, &item))
 		return compare_in_hole(s, &item, &hash);
 	return rc;
 }
@@ -334,9 +339,10 @@ static int search_pieces(struct search *s, struct sc_err *err)
 		int rc = item.first >= s->log.next_offset ? (int)differs(s, item.first)
 							  : compare_piece(s, item, err);
 
+		s->met_damage |= rc == SC_E_DATA;
 		if (rc == SC_E_DATA && !s->distrust) {
 			(void)sc_ranges_add(&archive->suspects, item.first, item.last + 1, NULL);
-			return 0;
+			rc = UNKNOWN;
 		}
 		if (rc == SC_E_DATA)
 			rc = compare_damaged(s, &item);
@@ -406,6 +412,7 @@ static int search_segments(struct search *s, bool settled, struct sc_err *err)
 			    MIN(item.last, s->may_lag ? s->log.last_offset : item.last);
 		bool below = item.last < s->log.floor;
 
+		s->met_damage |= item.unseen;
 		if (item.unseen || (s->may_lag && item.first >= s->log.next_offset))
 			continue;
 		if (item.first >= s->log.next_offset) {
@@ -419,6 +426,7 @@ static int search_segments(struct search *s, bool settled, struct sc_err *err)
 			continue;
 		}
 		rc = settled && (below || !is_replica) ? UNKNOWN : compare_segment(s, i, err);
+		s->met_damage |= rc == SC_E_DATA || rc == SC_E_CONFIG;
 		/* An object that is damaged or in cold storage is no other log's. */
 		if ((rc == SC_E_DATA || rc == SC_E_CONFIG) && !s->distrust)
 			rc = UNKNOWN;
@@ -471,6 +479,28 @@ static int search_skip(struct search *s, struct sc_err *err)
 	if (surplus < skipped_to)
 		differs(s, s->fork->offset ? MIN(s->fork->offset, surplus) : surplus);
 	return 0;
+}
+
+/* The rows that follow a later owner's skip are that owner's, even where the log cannot read its own. */
+static void search_successors(struct search *s)
+{
+	const struct sc_archive *archive = s->archive;
+	const struct sc_archive_record *record = &archive->record;
+	struct sc_archive_state state;
+
+	sc_archive_state(archive, &state);
+	for (size_t i = 0; i < archive->epoch.burn_count; i++) {
+		const struct sc_archive_burn *skip = &archive->epoch.burns[i];
+		const bool follows_backup = record->backup_next && skip->next > record->backup_next;
+		const bool is_later = record->epoch ? skip->epoch > record->epoch : follows_backup;
+		const bool precedes_rows = skip->first < skip->next &&
+					   skip->next <= state.last_offset;
+
+		if (s->fork->offset && s->fork->offset <= skip->next)
+			continue;
+		if (is_later && precedes_rows && sc_hole_end(archive->log, skip->next))
+			differs(s, skip->next);
+	}
 }
 
 /* A writer would reuse or skip the offsets of another copy's rows, whose listed segments are missing. */
@@ -540,6 +570,8 @@ int sc_holdings_compare(struct sc_archive *archive, bool distrust, struct sc_for
 		rc = search_segments(&s, rc == 1, err);
 	if (rc >= 0 && !s.may_lag)
 		rc = search_skip(&s, err);
+	if (rc >= 0 && !sc_log_store(archive->log))
+		search_successors(&s);
 	if (rc >= 0 && sc_archive_is_writer(archive) && !ret_fork->offset)
 		search_missing_end(&s);
 	archive->is_unmatched = rc >= 0 && !s.has_common && !is_writer(&s, recorded_end);

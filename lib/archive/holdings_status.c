@@ -98,10 +98,12 @@ void sc_archive_status_fail_first(const struct sc_log *log)
 
 uint64_t sc_archive_status_shipped(const struct sc_archive *archive)
 {
+	/* The readers of a local log observe its archive too, but have the writer's record. */
+	const bool has_shipped = archive->record.epoch && !sc_log_store(archive->log);
 	uint64_t saved[NUMBERS];
 
 	read_state(archive->log, &archive->record, saved);
-	return sc_archive_observes(archive) ? 0 : saved[SHIPPED_NEXT];
+	return sc_archive_observes(archive) && !has_shipped ? 0 : saved[SHIPPED_NEXT];
 }
 
 /* RECORD is the log's own; the owner's, from the store, may know more. */

@@ -234,6 +234,8 @@ bool sc_archive_needs_seal(struct sc_archive *archive, bool ships)
 	if (has_row_of(archive->log, &archive->damaged, from) ||
 	    has_row_of(archive->log, &archive->unseen, from))
 		return true;
+	if (state.sealed_next < archive->crossed_next) /* only a segment can follow those pieces */
+		return true;
 	if (ships) /* that replaces a missing piece by itself */
 		return false;
 	shipped = MAX(sc_archive_status_shipped(archive), archive->disowned_next);
