@@ -177,6 +177,7 @@ struct sc_archive {
 	uint64_t shipped_next;    /* all rows below are there; 0: to be found out */
 	uint64_t disowned_next;   /* the end of the pieces that this handle's takeover discarded, or 0 */
 	uint64_t crossed_next;    /* the end of the pieces that have the log's rows in other commits, or 0 */
+	uint64_t denied_next;     /* the log's sealed_next when the store last refused to delete pieces */
 	uint64_t sealed_seen;     /* all segments below this offset are held */
 	uint64_t foreseen_next;   /* in a dry run, rows below would be in segments */
 	uint64_t chained;         /* the log's blocks were found to follow the segment that ends there */
@@ -324,6 +325,8 @@ int sc_archive_cache_read(struct sc_archive *archive, struct sc_archive_items *n
 			  size_t *ret_unlisted, struct sc_err *err);
 /* LIST is the text of list.json. A failure only costs the next run a full listing. */
 void sc_archive_cache_write(const struct sc_archive *archive, struct sc_span list);
+/* The number of segments in LOG's cache. A short or paged list has none, and gives 0. */
+size_t sc_archive_cache_count(const struct sc_log *log);
 void sc_archive_cache_drop(struct sc_archive *archive);
 
 /* archive_start.c */
