@@ -40,6 +40,10 @@ static int matches_checksum(struct sc_archive *archive, enum sc_copy copy,
 		/* Both can have the same damage, as on a file system that shares equal blocks. */
 		if (rc == 0 && copy == SC_COPY_SPARE)
 			rc = sc_segment_verify_fd(fd, key, err);
+		else if (rc == 0 && !sc_archive_is_dry(archive) &&
+			 sc_segment_verify_fd(fd, key, NULL) == SC_E_DATA)
+			sc_damage_hint(archive->log, SC_RETAIN_ARCHIVE, item->first,
+				       item->last + 1);
 		rc = rc == 0 ? 1 : rc;
 	} else if (sc_store_repairs_decay(archive->store)) {
 		rc = sc_store_is_unchanged(archive->store, key, item->bytes, err);
