@@ -540,6 +540,12 @@ bool sc_round_wants_archive(const struct sc_round *r)
 	       (expires && !sc_holdings_is_copy(r->target->log));
 }
 
+static void hint_damage(const struct sc_round *r, const struct sc_err *err)
+{
+	if (!r->o->dry_run && sc_damage_caused(err))
+		sc_damage_hint_unsealed(r->target->log);
+}
+
 int sc_round_archive(struct sc_round *r, struct sc_err *err)
 {
 	const struct sc_archive_options options = { .arg = r,
@@ -579,6 +585,8 @@ int sc_round_archive(struct sc_round *r, struct sc_err *err)
 	if (o->ship_given && r->target->archive && !sc_round_stopped(r)) {
 		int shipped = ship_run(r, true, &now);
 
+		if (shipped < 0) /* so that the next round repairs the journal, or seals past it */
+			hint_damage(r, &now);
 		if (was_handed_over(r))
 			shipped = 0;
 		r->shipped = shipped == 0;
