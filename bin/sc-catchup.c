@@ -17,6 +17,7 @@ struct opts {
 	struct sc_selection rows;
 	struct sc_consumer_options consumer;
 	bool verify, contiguous, names, reverse;
+	bool has_retry, has_retry_for;
 	int64_t retries, retry_for_ms;
 	const char *archive, *ca, *time_from;
 };
@@ -62,17 +63,20 @@ static const struct sc_opt options[] = {
 	  .kind = SC_OPT_NUMBER,
 	  .arg = "N",
 	  .into = offsetof(struct opts, retries),
+	  .seen = offsetof(struct opts, has_retry),
 	  .standard = "5",
 	  .min = 0,
 	  .max = 1000,
-	  .help = "retry a failed request at most N times" },
+	  .help = "retry a failed request at most N times; unless given, only --retry-for limits a "
+		  "read that is under way" },
 	{ .name = "retry-for",
 	  .kind = SC_OPT_DURATION,
 	  .arg = "DUR",
 	  .into = offsetof(struct opts, retry_for_ms),
+	  .seen = offsetof(struct opts, has_retry_for),
 	  .standard = "2m",
 	  .min = 1,
-	  .help = "stop retrying a request after this long" },
+	  .help = "stop retrying a request after this long; if given without --retry, not before" },
 	{ .name = "ca",
 	  .kind = SC_OPT_FILE,
 	  .arg = "FILE",
@@ -223,6 +227,7 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 	struct sc_selection rows = o->rows;
 	const struct sc_store_settings settings = {
 		.tries = (unsigned)o->retries + 1,
+		.patience = sc_store_patience_of(o->has_retry, o->has_retry_for),
 		.retry_for_ms = o->retry_for_ms,
 		.ca_file = o->ca,
 		.from_earliest = sc_selection_is_from_earliest(&rows) && !o->consumer.cursor &&

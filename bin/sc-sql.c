@@ -23,6 +23,7 @@ struct opts {
 	const char *file;
 	int format;
 	bool format_given;
+	bool has_retry, has_retry_for;
 	int64_t retries;
 };
 
@@ -99,16 +100,19 @@ static const struct sc_opt options[] = {
 	  .kind = SC_OPT_NUMBER,
 	  .arg = "N",
 	  .into = offsetof(struct opts, retries),
+	  .seen = offsetof(struct opts, has_retry),
 	  .standard = "5",
 	  .max = 1000,
-	  .help = "retry a failed request at most N times" },
+	  .help = "retry a failed request at most N times; unless given, only --retry-for limits a "
+		  "read that is under way" },
 	{ .name = "retry-for",
 	  .kind = SC_OPT_DURATION,
 	  .arg = "DUR",
 	  .into = offsetof(struct opts, sql.store.retry_for_ms),
+	  .seen = offsetof(struct opts, has_retry_for),
 	  .standard = "2m",
 	  .min = 1,
-	  .help = "stop retrying a request after this long" },
+	  .help = "stop retrying a request after this long; if given without --retry, not before" },
 	{ .name = "ca",
 	  .kind = SC_OPT_FILE,
 	  .arg = "FILE",
@@ -244,6 +248,7 @@ static void print_info(const char *text)
 static int configure(const struct opts *o, struct sc_sql_options *sql, struct sc_err *err)
 {
 	sql->store.tries = (unsigned)o->retries + 1;
+	sql->store.patience = sc_store_patience_of(o->has_retry, o->has_retry_for);
 	sql->store.stop = sc_stop_requested;
 	sql->store.warn = sc_say_warning;
 	sql->alert = sc_say_loss;

@@ -142,6 +142,7 @@ static void mention_reverse(const struct read_opts *o, const struct sc_local *lo
 static int print_rows(struct read_opts o, const char *path, struct sc_err *err)
 {
 	const struct sc_store_settings settings = {
+		.patience = SC_PATIENCE_UNDER_WAY,
 		.from_earliest = sc_selection_is_from_earliest(&o.rows) && !o.consumer.cursor,
 		.stop = sc_stop_requested,
 		.warn = sc_say_warning,

@@ -273,7 +273,9 @@ static const char *archive_directory(const char *url, const char *path,
 int run_restore(const void *given, char *const *operands, struct sc_err *err)
 {
 	const struct restore_opts *o = given;
-	struct sc_store_settings settings = { .stop = sc_stop_requested, .warn = sc_say_warning };
+	struct sc_store_settings settings = { .patience = SC_PATIENCE_BUSY,
+					      .stop = sc_stop_requested,
+					      .warn = sc_say_warning };
 	struct sc_restore_options options = {
 		.jump = o->jump,
 		.partial = o->partial,

@@ -297,6 +297,19 @@ int sc_owner_mkdir(const char *path, const char *model)
 	return fd < 0 ? -1 : close(fd);
 }
 
+void sc_owner_restrict(int fd, const struct stat *original)
+{
+	mode_t allowed = S_IRWXU | (original->st_mode & S_IRWXO);
+	struct stat st;
+
+	if (fstat(fd, &st) < 0)
+		return;
+	if (st.st_gid == original->st_gid || (original->st_mode & S_IROTH))
+		allowed |= original->st_mode & S_IRWXG;
+	if (st.st_mode & 0777 & ~allowed)
+		(void)fchmod(fd, st.st_mode & allowed);
+}
+
 bool sc_owner_keeps_access(const char *model)
 {
 	struct entry e = { .flags = O_RDWR };

@@ -11,13 +11,13 @@
  * the moment its name appears. Only root can set the owner; other users set the group and the
  * permissions. If MODEL is NULL or does not exist, the umask applies. What root would otherwise own
  * in another user's directory belongs to that user, unless the directory is sticky. The owner and
- * permissions of an existing entry are never changed.
+ * permissions of an existing entry change only by sc_owner_restrict.
  */
 #ifndef SC_BASE_OWNER_H
 #define SC_BASE_OWNER_H
 
 #include <stdbool.h>
-#include <sys/types.h>
+#include <sys/stat.h>
 
 /*
  * open(2) with O_CREAT, O_NOFOLLOW and O_CLOEXEC implied. MODE limits the permissions unless MODEL
@@ -27,6 +27,8 @@ int sc_owner_open(const char *path, int flags, mode_t mode, const char *model);
 /* With O_APPEND, for a file that the user names: a link, such as /dev/stderr, is followed. */
 int sc_owner_append(const char *path, int flags);
 int sc_owner_mkdir(const char *path, const char *model);
+/* Takes from the group and others what ORIGINAL denies them, as far as the caller may. */
+void sc_owner_restrict(int fd, const struct stat *original);
 /* Could the owner of the file MODEL write to files that this process creates from it? */
 bool sc_owner_keeps_access(const char *model);
 

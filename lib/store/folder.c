@@ -208,6 +208,18 @@ static int make_folders(struct sc_store *store, const char *key, const char *pat
 	return 0;
 }
 
+void sc_store_restrict(struct sc_store *store, const char *key, const struct stat *original)
+{
+	char path[PATH_MAX];
+	int fd = -1;
+
+	if (sc_store_folder(store) && path_of(store, key, path, NULL) == 0)
+		fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+	if (fd >= 0)
+		sc_owner_restrict(fd, original);
+	sc_close(&fd);
+}
+
 struct temporary {
 	const struct sc_store_settings *settings;
 	char path[PATH_MAX];
@@ -219,6 +231,7 @@ static int temporary_open(struct sc_store *store, const char *key, const char *p
 			  struct temporary *t, struct sc_err *err)
 {
 	const char *name = strrchr(path, '/') + 1;
+	const mode_t mode = store->original ? 0600 | (store->original->st_mode & 0066) : 0666;
 	char parent[PATH_MAX];
 	uint32_t random;
 	int n;
@@ -228,7 +241,9 @@ static int temporary_open(struct sc_store *store, const char *key, const char *p
 		     name, (unsigned)random);
 	if (n < 0 || (size_t)n >= sizeof(t->path))
 		return failed(store, key, ENAMETOOLONG, "cannot put", err);
-	t->fd = sc_owner_open(t->path, O_RDWR | O_EXCL, 0666, model_for(path, parent));
+	t->fd = sc_owner_open(t->path, O_RDWR | O_EXCL, mode, model_for(path, parent));
+	if (t->fd >= 0 && store->original)
+		sc_owner_restrict(t->fd, store->original);
 	return t->fd < 0 ? failed(store, key, errno, "cannot put", err) : 0;
 }
 

@@ -7,6 +7,7 @@
 #include <netinet/tcp.h>
 #include <stdlib.h>
 #include <strings.h>
+#include <sys/param.h>
 #include <time.h>
 
 #include "base/clock.h"
@@ -27,6 +28,7 @@ struct sc_link {
 	CURL *curl;
 	const struct sc_store_settings *settings;
 	char *ca_file;
+	bool has_worked;
 	char words[CURL_ERROR_SIZE];
 };
 
@@ -51,6 +53,13 @@ struct sc_transfer {
 	struct curl_slist *headers;
 	sc_request_judge *judge;
 };
+
+enum sc_store_patience sc_store_patience_of(bool has_retry, bool has_retry_for)
+{
+	if (has_retry)
+		return SC_PATIENCE_NONE;
+	return has_retry_for ? SC_PATIENCE_ALWAYS : SC_PATIENCE_UNDER_WAY;
+}
 
 void sc_request_defaults(struct sc_store_settings *s)
 {
@@ -585,6 +594,24 @@ static bool failed_alike(const struct sc_answer *a, const struct sc_answer *b)
 	return a->status == b->status && a->cut == b->cut && a->into_len == b->into_len;
 }
 
+/* No wait helps if every response ends at the same byte; see store/decay.h. */
+static bool is_withheld(const struct sc_store_settings *s, const struct sc_answer *a)
+{
+	return a->cut && a->alike >= s->tries;
+}
+
+/* Whether only the time limit ends the retries after the failure A. */
+static bool is_patient(const struct sc_link *link, const struct sc_answer *a)
+{
+	const enum sc_store_patience patience = link->settings->patience;
+	const bool is_busy = a->status == 429 || (a->status >= 502 && a->status <= 504);
+	const bool is_unreachable = a->status == 0;
+
+	if (link->has_worked && (is_busy || is_unreachable))
+		return patience >= SC_PATIENCE_UNDER_WAY;
+	return patience >= (is_busy ? SC_PATIENCE_BUSY : SC_PATIENCE_ALWAYS);
+}
+
 int sc_request_run(struct sc_link *link, const struct sc_request *request, sc_request_judge *judge,
 		   struct sc_answer *ret_answer, struct sc_err *err)
 {
@@ -594,6 +621,7 @@ int sc_request_run(struct sc_link *link, const struct sc_request *request, sc_re
 		.link = link, .request = request, .answer = ret_answer, .err = err ? err : &own
 	};
 	int64_t end = sc_mono_us() + s->retry_for_ms * 1000;
+	unsigned counted = 0; /* the failures that count against s->tries */
 
 	memset(ret_answer, 0, sizeof(*ret_answer));
 	sc_bytes_init(&ret_answer->body, BODY_MAX);
@@ -602,24 +630,31 @@ int sc_request_run(struct sc_link *link, const struct sc_request *request, sc_re
 	for (unsigned tries = 1;; tries++) {
 		const struct sc_answer previous = *ret_answer;
 		enum sc_verdict verdict;
-		int64_t wait_ms;
+		int64_t wait_ms, left_ms;
+		bool is_spent;
 
 		t.sent = 0;
 		t.overflow = t.nomem = false;
 		ret_answer->tries = tries;
 		verdict = run_once(&t, judge);
+		link->has_worked |= verdict == SC_VERDICT_DONE;
 		if (verdict == SC_VERDICT_DONE)
 			return 0;
 		ret_answer->alike = failed_alike(&previous, ret_answer) ? previous.alike + 1 : 1;
 		/* A server that stops at the same byte again is not overloaded. */
 		wait_ms = wait_of(s, ret_answer->cut && ret_answer->alike > 1 ? 1 : tries,
 				  ret_answer);
-		if (verdict == SC_VERDICT_FINAL || request->once || tries == s->tries ||
-		    sc_mono_us() + wait_ms * 1000 > end) {
+		left_ms = (end - sc_mono_us()) / 1000;
+		if (is_patient(link, ret_answer))
+			is_spent = left_ms <= 0;
+		else
+			is_spent = ++counted == s->tries || wait_ms > left_ms;
+		if (verdict == SC_VERDICT_FINAL || request->once || is_spent ||
+		    is_withheld(s, ret_answer)) {
 			sc_err_field_int(t.err, "tries", tries);
 			return t.err->code;
 		}
-		if (!sc_request_wait(s, wait_ms))
+		if (!sc_request_wait(s, MIN(wait_ms, left_ms)))
 			return told(&t, SC_E_TIMEOUT, "stopped on request");
 	}
 }

@@ -72,6 +72,17 @@ int sc_store_put(struct sc_store *store, const char *key, const void *data, size
 	return rc < 0 ? rc : put(store, key, &source, only_if, ret_info, err);
 }
 
+int sc_store_put_private(struct sc_store *store, const char *key, struct sc_span data,
+			 const struct stat *original, struct sc_err *err)
+{
+	int rc;
+
+	store->original = original;
+	rc = sc_store_put(store, key, data.data, data.len, SC_STORE_ALWAYS, NULL, err);
+	store->original = NULL;
+	return rc;
+}
+
 int sc_store_put_fd(struct sc_store *store, const char *key, int fd, uint64_t at, uint64_t len,
 		    const char *only_if, struct sc_store_info *ret_info, struct sc_err *err)
 {

@@ -47,10 +47,22 @@
 #define SC_STORE_SHA256 32
 
 struct sc_store;
+struct stat;
+
+/* When a request is repeated beyond `tries`, until retry_for_ms. Each level includes those before it. */
+enum sc_store_patience {
+	SC_PATIENCE_NONE,
+	SC_PATIENCE_UNDER_WAY, /* a server that has served the handle is busy or unreachable */
+	SC_PATIENCE_BUSY,      /* any server reports that it is busy */
+	SC_PATIENCE_ALWAYS,    /* after every failure that may pass */
+};
+/* For a reader, by which of --retry and --retry-for were given. */
+enum sc_store_patience sc_store_patience_of(bool has_retry, bool has_retry_for);
 
 /* 0 is the default everywhere. */
 struct sc_store_settings {
 	unsigned tries;           /* of one request: 6 */
+	enum sc_store_patience patience;
 	int64_t retry_for_ms;     /* no new try after so long: 120 s */
 	int64_t backoff_ms;       /* the first wait is at most this: 200 ms; doubled each time, random below that */
 	int64_t backoff_max_ms;   /* 20 s; also the most that a server's Retry-After is obeyed */
@@ -100,6 +112,11 @@ const char *sc_store_folder(const struct sc_store *store); /* its path; NULL: it
 
 int sc_store_put(struct sc_store *store, const char *key, const void *data, size_t len, const char *only_if,
 		 struct sc_store_info *ret_info, struct sc_err *err);
+/* As sc_store_put without a condition. In a directory, the object gets no permission that ORIGINAL lacks. */
+int sc_store_put_private(struct sc_store *store, const char *key, struct sc_span data, const struct stat *original,
+			 struct sc_err *err);
+/* Takes such permissions from an existing object, if its owner and its file system allow that. */
+void sc_store_restrict(struct sc_store *store, const char *key, const struct stat *original);
 /* LEN bytes of a regular file from AT on, in bounded memory. The descriptor's position is not used
  * or moved. */
 int sc_store_put_fd(struct sc_store *store, const char *key, int fd, uint64_t at, uint64_t len, const char *only_if,

@@ -62,6 +62,7 @@ struct sc_store {
 	enum sc_etag_form etag_form;       /* s3 */
 	bool reports_decay, counts_500;    /* s3: see store/decay.h */
 	char controls[2][SC_STORE_KEY_MAX + 1];
+	const struct stat *original;       /* folder: during sc_store_put_private */
 	char *synced;                      /* folder: the one last written to, whose folders above are on disk */
 };
 
