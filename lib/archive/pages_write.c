@@ -3,6 +3,7 @@
 #include <sys/param.h>
 
 #include "archive/archive_internal.h"
+#include "archive/pages_notice.h"
 #include "log/segments.h"
 
 /* The index of the first of ITEMS that is in no page yet. */
@@ -185,7 +186,10 @@ static int change_format(struct sc_archive *archive, struct sc_err *err)
 		return rc;
 	now.paged = true;
 	sc_archive_cache_drop(archive);
-	return sc_archive_write_epoch(archive, &now, err);
+	rc = sc_archive_write_epoch(archive, &now, err);
+	if (rc == 0)
+		sc_pages_notice_converted(archive);
+	return rc;
 }
 
 int sc_pages_write(struct sc_archive *archive, struct sc_archive_items *entries,
