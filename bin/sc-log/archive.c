@@ -16,7 +16,8 @@ struct description {
 
 static int open_archive(const char *place, struct sc_history **ret_history, struct sc_err *err)
 {
-	static const struct sc_store_settings settings = { .from_earliest = true,
+	static const struct sc_store_settings settings = { .patience = SC_PATIENCE_UNDER_WAY,
+							   .from_earliest = true,
 							   .warn = sc_say_warning };
 	char url[SC_STORE_URL_SIZE];
 	int rc = sc_store_locate(&place, url, err);
@@ -83,10 +84,12 @@ static int count_rows(struct sc_archive *archive, struct description *d, struct 
 	return rc;
 }
 
-/* As for a log, damage is only a warning, so that the rest of the report is printed. */
+/* A damaged or offline object is only a warning, so that the rest of the report is printed. */
 static int tolerate_damage(int rc, const struct sc_err *err)
 {
-	if (rc != SC_E_DATA && rc != SC_E_REFUSED)
+	const bool is_offline = rc < 0 && sc_err_has_cause(err, SC_CAUSE_OFFLINE);
+
+	if (rc != SC_E_DATA && rc != SC_E_REFUSED && !is_offline)
 		return rc < 0 ? rc : 0;
 	sc_say_warning(err);
 	return 0;
@@ -102,6 +105,7 @@ static int read_time(struct sc_archive *archive, uint64_t *offset, int64_t *ret_
 static int read_description(struct sc_archive *archive, struct description *d, struct sc_err *err)
 {
 	int rc = sc_archive_settings(archive, &d->settings, err);
+	bool knows_start;
 
 	if (rc < 0)
 		return rc;
@@ -111,9 +115,12 @@ static int read_description(struct sc_archive *archive, struct description *d, s
 	if (!d->state.last_offset)
 		return 0;
 	rc = read_time(archive, &d->state.first_offset, &d->first_us, err);
+	/* The count of an archive that begins at offset 1 does not need its first segment. */
+	knows_start = d->first_us ||
+		      (d->state.first_offset == 1 && sc_err_has_cause(err, SC_CAUSE_OFFLINE));
 	if (rc == 0)
 		rc = read_time(archive, &d->state.last_offset, &d->last_us, err);
-	if (rc == 0 && d->first_us && d->last_us)
+	if (rc == 0 && knows_start && d->last_us)
 		rc = tolerate_damage(count_rows(archive, d, err), err);
 	return rc;
 }

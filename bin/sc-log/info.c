@@ -1,6 +1,7 @@
 /* info.c: describes a log, or lists the logs in a directory. */
 #include "archive/holdings.h"
 #include "archive/losses.h"
+#include "archive/pages_notice.h"
 #include "health/consumers.h"
 #include "health/health.h"
 #include "health/limits.h"
@@ -535,6 +536,8 @@ static int describe_log(const char *path, bool json, bool listed, struct sc_err 
 		sc_say_warning(&warning);
 	if (rc == 0)
 		sc_health_warn_of_limits(log, NULL, sc_say_warning);
+	if (rc == 0 && archive.url && !sc_log_retirement(log).end_offset)
+		sc_pages_notice_near(log, sc_say_warning);
 	sc_ranges_done(&archive.only);
 	sc_archive_record_done(&archive.record);
 	sc_bytes_done(&text);
@@ -565,6 +568,17 @@ static void print_failure(const char *path, bool json, const struct sc_err *err)
 	sc_jsonw_finish_line(&w);
 }
 
+/* URL is no archive, as ERR says. That error stands unless URL is a directory of archives. */
+static int list_archives(const char *url, struct sc_log_list *list, struct sc_err *err)
+{
+	struct sc_err why;
+	const int rc = sc_log_list_url(url, list, &why);
+
+	if (rc < 0 && rc != SC_E_NOLOG && rc != SC_E_NOAUTH)
+		*err = why;
+	return list->count ? 0 : err->code;
+}
+
 int run_info(const void *given, char *const *operands, struct sc_err *err)
 {
 	const struct plain_opts *o = given;
@@ -574,6 +588,8 @@ int run_info(const void *given, char *const *operands, struct sc_err *err)
 
 	if (rc == 0 && !list.count)
 		rc = describe(operands[0], o->common.json, false, err);
+	if (rc == SC_E_NOLOG && sc_store_is_url(operands[0]) && !sc_store_is_web(operands[0]))
+		rc = list_archives(operands[0], &list, err);
 	for (size_t i = 0; i < list.count; i++) {
 		if (describe(list.paths[i], o->common.json, true, &failure) == 0)
 			continue;

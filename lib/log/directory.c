@@ -63,20 +63,24 @@ struct listing {
 	struct sc_log_list *list;
 };
 
+static bool add_path(struct sc_log_list *list, const char *path)
+{
+	if (SC_ARRAY_RESERVE(list->paths, list->cap, list->count + 1) < 0)
+		return false;
+	list->paths[list->count] = sc_span_dup(sc_span_str(path));
+	return list->paths[list->count++] != NULL;
+}
+
 static bool add_entry(void *arg, const char *name)
 {
 	const struct listing *l = arg;
-	struct sc_log_list *list = l->list;
 	char path[PATH_MAX + NAME_MAX + 1];
 
 	snprintf(path, sizeof(path), "%s%s%s", l->dir, l->dir[strlen(l->dir) - 1] == '/' ? "" : "/",
 		 name);
 	if (!sc_log_is_listed_name(name) || sc_log_presence(path) < l->least)
 		return true;
-	if (SC_ARRAY_RESERVE(list->paths, list->cap, list->count + 1) < 0)
-		return false;
-	list->paths[list->count] = sc_span_dup(sc_span_str(path));
-	return list->paths[list->count++] != NULL;
+	return add_path(l->list, path);
 }
 
 static int compare_paths(const void *a, const void *b)
@@ -100,6 +104,64 @@ int sc_log_list(const char *dir, enum sc_log_presence least, struct sc_log_list 
 		return sc_log_sys_err(err, sc_log_denied_or(SC_E_IO), TRIED, "directory", dir);
 	rc = sc_log_each_name(stream, dir, TRIED, add_entry, &(struct listing){ dir, least, list },
 			      err);
+	if (rc < 0)
+		sc_log_list_done(list);
+	if (list->count)
+		qsort(list->paths, list->count, sizeof(*list->paths), compare_paths);
+	return rc;
+}
+
+struct bucket_listing {
+	struct sc_store *store;
+	const char *url;
+	struct sc_log_list *list;
+};
+
+/* 1 if the object DIRECTORY/NAME exists; 0. */
+static int has_object(struct sc_store *store, const char *directory, const char *name,
+		      struct sc_err *err)
+{
+	char key[PATH_MAX];
+	int rc;
+
+	snprintf(key, sizeof(key), "%s/%s", directory, name);
+	rc = sc_store_head(store, key, NULL, err);
+	if (rc == SC_E_NOLOG)
+		return 0;
+	return rc < 0 ? rc : 1;
+}
+
+static int add_archive(void *arg, const struct sc_store_item *item, struct sc_err *err)
+{
+	const struct bucket_listing *l = arg;
+	char name[NAME_MAX + 1], url[SC_STORE_URL_SIZE + NAME_MAX + 1];
+	int rc;
+
+	snprintf(name, sizeof(name), "%.*s", (int)strcspn(item->key, "/"), item->key);
+	if (!item->folder || !sc_log_is_listed_name(name))
+		return 0;
+	rc = has_object(l->store, name, SC_LOG_SETTINGS, err);
+	if (rc == 0)
+		rc = has_object(l->store, name, SC_LOG_SETTINGS_COPY, err);
+	if (rc != 1)
+		return rc;
+	snprintf(url, sizeof(url), "%s%s%s", l->url, l->url[strlen(l->url) - 1] == '/' ? "" : "/",
+		 name);
+	return add_path(l->list, url) ? 0 : sc_err_nomem(err, TRIED);
+}
+
+int sc_log_list_url(const char *url, struct sc_log_list *list, struct sc_err *err)
+{
+	const struct sc_store_listing directories = { .folders = true };
+	struct bucket_listing l = { .url = url, .list = list };
+	int rc = sc_store_open(url, NULL, &l.store, err);
+
+	*list = (struct sc_log_list){ .count = 0 };
+	if (rc == 0 && sc_store_folder(l.store))
+		rc = sc_log_list(sc_store_folder(l.store), SC_LOG_INCOMPLETE, list, err);
+	else if (rc == 0)
+		rc = sc_store_list(l.store, &directories, add_archive, &l, err);
+	sc_store_close(l.store);
 	if (rc < 0)
 		sc_log_list_done(list);
 	if (list->count)

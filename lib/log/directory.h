@@ -31,6 +31,8 @@ struct sc_log_list {
  * is empty if DIR is itself a log, does not exist or is no directory, and after a failure.
  */
 int sc_log_list(const char *dir, enum sc_log_presence least, struct sc_log_list *list, struct sc_err *err);
+/* The same for the archives below URL, with the errors of store/store.h. */
+int sc_log_list_url(const char *url, struct sc_log_list *list, struct sc_err *err);
 void sc_log_list_done(struct sc_log_list *list);
 
 #endif
