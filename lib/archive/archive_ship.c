@@ -358,7 +358,55 @@ int sc_archive_is_alone(struct sc_archive *archive, const struct sc_archive_item
 	return 0;
 }
 
-/* Marks those below BELOW that segments have, and sets the offsets of REMOVAL to theirs. */
+/* The offset of the first row of PIECE, or the start of its name if it cannot be read. */
+static uint64_t first_row_of(struct sc_archive *archive, const struct sc_archive_item *piece)
+{
+	struct sc_archive_blocks *blocks = NULL;
+	struct sc_block block = { .rows = 0 };
+	struct sc_err ignored;
+	const char *data;
+	bool is_read = sc_archive_blocks_open(archive, piece, &blocks, &ignored) == 0;
+
+	while (is_read && !block.rows)
+		is_read = sc_archive_blocks_next(blocks, &block, &data, &ignored) == 1;
+	sc_archive_blocks_close(blocks);
+	return is_read ? block.first : piece->first;
+}
+
+/* As sc_archive_is_alone. The name of PIECE may begin among rows that it never had. */
+static int is_needed(struct sc_archive *archive, struct sc_archive_item piece, struct sc_err *err)
+{
+	const size_t i = sc_archive_item_of(archive, piece.last);
+	const bool ends_in_segment = i < archive->count && archive->items[i].first <= piece.last;
+	const int rc = sc_archive_is_alone(archive, &piece, err);
+
+	if (rc != 1 || !ends_in_segment)
+		return rc;
+	piece.first = first_row_of(archive, &piece);
+	return sc_archive_is_alone(archive, &piece, err);
+}
+
+/*
+ * 1 if an earlier round has left the spare PIECE, and deleting is not permitted; 0. Asking with a name
+ * that no object has spares the download of every segment since, which deleting real pieces requires.
+ */
+static int is_undeletable(struct sc_archive *archive, const struct sc_archive_item *piece,
+			  struct sc_err *err)
+{
+	char key[SC_ARCHIVE_KEY];
+
+	if (sc_ranges_overlap(&archive->uploaded, piece->last, piece->last + 1))
+		return 0;
+	if (archive->damaged.count) /* only that download shows a damaged piece to be harmless */
+		return 0;
+	sc_archive_name(archive, SC_ARCHIVE_JOURNAL "permission-check" SC_ARCHIVE_BLOCKS, key);
+	return sc_archive_delete_spare(archive, key, err);
+}
+
+/*
+ * Marks those below BELOW that segments have, and sets the offsets of REMOVAL to theirs.
+ * 1: they cannot be deleted.
+ */
 static int find_spare(struct sc_archive *archive, uint64_t below, struct sc_removal *removal,
 		      struct sc_err *err)
 {
@@ -371,7 +419,12 @@ static int find_spare(struct sc_archive *archive, uint64_t below, struct sc_remo
 		item->spare = false;
 		if (item->alone || item->last >= below)
 			continue;
-		rc = sc_archive_is_alone(archive, item, err);
+		rc = is_needed(archive, *item, err);
+		if (rc == 0 && !removal->first) {
+			rc = is_undeletable(archive, item, err);
+			if (rc != 0)
+				return rc;
+		}
 		item->alone = rc == 1;
 		item->spare = rc == 0;
 		if (item->spare && !removal->first)
@@ -456,7 +509,14 @@ int sc_archive_unship(struct sc_archive *archive, struct sc_err *err)
 
 	if (rc < 0 || sc_archive_is_dry(archive))
 		return rc;
+	if (archive->denied_next && archive->denied_next == state.sealed_next &&
+	    !archive->damaged.count)
+		return 0;
 	rc = find_spare(archive, state.sealed_next, &removal, err);
+	if (rc == 1) {
+		archive->denied_next = state.sealed_next;
+		return 0;
+	}
 	if (rc == 0 && removal.first)
 		rc = sc_gate_remove(&removal, &next, err);
 	return rc == 0 && archive->strays ? remove_spare(archive, 0, err) : rc;
