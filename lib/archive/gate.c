@@ -9,6 +9,7 @@
 #include "archive/hidden.h"
 #include "archive/losses.h"
 #include "base/file.h"
+#include "log/report/side.h"
 
 #define TRIED "cannot expire rows of"
 
@@ -294,10 +295,14 @@ uint64_t sc_gate_read_log(struct sc_log *log, uint64_t from, uint64_t end)
 static int find_recovered(void *arg, const struct sc_note *note, struct sc_err *err)
 {
 	struct sc_offsets *rows = arg;
+	uint64_t first;
 
 	(void)err;
-	if (sc_span_is(note->name, SC_NOTE_LATE) && sc_u64_parse(note->value, &rows->first))
-		rows->next = note->last + 1;
+	if (sc_span_is(note->name, SC_NOTE_LATE) && sc_u64_parse(note->value, &first))
+		*rows = (struct sc_offsets){ MIN(rows->first, first), note->last + 1 };
+	/* This note is in its first commit. A running capture divides it into several runs. */
+	if (sc_span_is(note->name, SC_NOTE_RECOVERED))
+		rows->first = MIN(rows->first, note->last);
 	return 0;
 }
 
@@ -333,10 +338,11 @@ static int verify_trimmed(struct sc_archive *archive, struct sc_offsets rows, st
 	return next < end ? 0 : verify_shipped(archive, rows.first, end, err);
 }
 
-int sc_gate_verify_recovered(struct sc_log *log, struct sc_archive *archive, struct sc_err *err)
+int sc_gate_verify_recovered(struct sc_log *log, struct sc_archive *archive, uint64_t from,
+			     struct sc_err *err)
 {
 	struct sc_losses losses = { .latest_us = 0 };
-	struct sc_offsets rest = { 0, 0 };
+	struct sc_offsets rest = { from, 0 };
 	int rc = sc_log_notes(log, find_recovered, &rest, err);
 
 	if (rc == 0)

@@ -89,9 +89,10 @@ struct sc_archive_items;
 /* PIECES are about to be deleted. Omits those that an interrupted merge has left, unless its result is intact. */
 int sc_gate_filter_pieces(struct sc_archive *archive, struct sc_archive_items *pieces, struct sc_err *err);
 /*
- * Set-aside messages are about to be deleted. 1 if each row of the log's latest recovery is intact or given up; 0.
- * Trimmed rows are read from ARCHIVE, or count as intact if that is NULL.
+ * Set-aside messages are about to be deleted. 1 if each row of the log's latest recovery, and each earlier
+ * one from offset FROM on, is intact or given up; 0. Trimmed rows are read from ARCHIVE, or count as
+ * intact if that is NULL.
  */
-int sc_gate_verify_recovered(struct sc_log *log, struct sc_archive *archive, struct sc_err *err);
+int sc_gate_verify_recovered(struct sc_log *log, struct sc_archive *archive, uint64_t from, struct sc_err *err);
 
 #endif

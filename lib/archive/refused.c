@@ -1,6 +1,7 @@
 /* archive/refused.c: see archive/refused.h. */
 #include "archive/refused.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <sys/param.h>
@@ -23,6 +24,7 @@ struct sync {
 	uint64_t last; /* the archive's last row */
 	struct sc_side_plan plan;
 	struct sc_side_files own;
+	struct stat original; /* of the one that is being uploaded */
 	struct sc_pieces old, now;
 	size_t matched; /* how many of the old pieces the log's files still contain */
 	struct sc_bytes text;
@@ -104,7 +106,7 @@ static int store(struct sync *s, uint64_t hash, struct sc_err *err)
 	sc_bytes_done(&archived);
 	if (rc < 0 || rc == SC_STORED_VALID)
 		return MIN(rc, 0);
-	return sc_piece_put(s->archive, hash, sc_bytes_span(&s->text), err);
+	return sc_piece_put(s->archive, hash, sc_bytes_span(&s->text), &s->original, err);
 }
 
 /* 1 if FILE has grown since its last old piece, which is in place: then nobody has deleted a line. */
@@ -219,6 +221,19 @@ static int upload_file(struct sync *s, struct sc_side_file *file, struct sc_err 
 	return rc == 0 && at < file->bytes && changed ? refuse_edit(s, file, err) : rc;
 }
 
+/* The file's permissions may have changed since its earlier pieces were uploaded. */
+static int upload_privately(struct sync *s, struct sc_side_file *file, struct sc_err *err)
+{
+	const size_t first = s->now.count;
+	int rc;
+
+	if (fstat(fileno(file->stream), &s->original) < 0)
+		return sc_err_sys(err, SC_E_IO, errno, SC_PIECES_TRIED);
+	rc = upload_file(s, file, err);
+	sc_pieces_restrict(s->archive, &s->now, first, &s->original);
+	return rc;
+}
+
 static int find_recovered(void *ret_last, const struct sc_note *note, struct sc_err *err)
 {
 	(void)err;
@@ -241,20 +256,29 @@ static int find_earlier_hash(void *arg, const struct sc_note *note, struct sc_er
 	return 0;
 }
 
+/* 1 if the last file that LOG recovered is known to have had this HASH before it grew; 0. */
+static int had_hash(struct sc_log *log, uint64_t hash, struct sc_err *err)
+{
+	struct earlier_hash earlier = { .value = hash };
+	const int rc = sc_log_notes(log, find_earlier_hash, &earlier, err);
+
+	return rc < 0 ? rc : earlier.found;
+}
+
 /* 1 if the log is known to have recovered a file that began as the old one at piece FIRST does. */
 static int was_recovered(struct sync *s, size_t first, struct sc_err *err)
 {
-	struct earlier_hash earlier = { .found = false };
+	struct sc_side_summary file;
 	uint64_t position;
 	char source[40];
-	int rc = sc_pieces_hash_file(s->archive, &s->old, first, &earlier.value, err);
+	int rc = sc_pieces_summarize(s->archive, &s->old, first, &file, err);
 
 	if (rc != 1)
 		return rc;
-	rc = sc_log_notes(s->archive->log, find_earlier_hash, &earlier, err);
-	if (rc < 0 || earlier.found)
-		return rc < 0 ? rc : 1;
-	snprintf(source, sizeof(source), SC_REFUSED_SOURCE, earlier.value);
+	rc = had_hash(s->archive->log, file.hash, err);
+	if (rc != 0)
+		return rc;
+	snprintf(source, sizeof(source), SC_REFUSED_SOURCE, file.hash);
 	return sc_log_source(s->archive->log, sc_span_str(source), &position, err);
 }
 
@@ -368,14 +392,60 @@ static void warn_of_last_copy(const struct sc_archive *archive)
 	archive->warn(&warning);
 }
 
-/* Sets s->recovered_rows. The offsets of earlier recoveries are unknown, so any loss may be theirs. */
+/* An offset at or before the first row that was appended from WHEN on. */
+static uint64_t offset_since(struct sc_archive *archive, int64_t when_us)
+{
+	struct sc_log_state state;
+	struct sc_err ignored;
+	uint64_t offset = 1;
+	int rc = sc_log_state(archive->log, &state, &ignored);
+
+	if (rc == 0 && state.rows && state.first_us < when_us)
+		rc = sc_log_offset_at(archive->log, when_us, &offset, &ignored);
+	else if (rc == 0 && state.rows_before)
+		rc = sc_archive_offset_at(archive, when_us, &offset, &ignored);
+	return rc < 0 ? 1 : offset;
+}
+
+/*
+ * A log notes the offsets of only its latest recovery. The rows of any other file that it lacks may be
+ * anywhere after that file's last message, so this lowers *FROM to there.
+ */
+static int find_earlier_recoveries(struct sync *s, uint64_t *from, struct sc_err *err)
+{
+	for (size_t i = 0; i < s->old.count; i = sc_pieces_file_end(&s->old, i)) {
+		struct sc_side_summary file;
+		uint64_t offset;
+		int rc;
+
+		if (lists_file(s->now.items, s->now.count, s->old.items[i].file))
+			continue;
+		rc = sc_pieces_summarize(s->archive, &s->old, i, &file, err);
+		if (rc == 1)
+			rc = file.earlier_hash ? had_hash(s->archive->log, file.earlier_hash, err)
+					       : 0;
+		if (rc < 0)
+			return rc;
+		if (rc == 1 || !file.hash) /* it is the latest, or nothing is left of it */
+			continue;
+		offset = offset_since(s->archive, file.last_us);
+		*from = MIN(*from, offset);
+	}
+	return 0;
+}
+
+/* Sets s->recovered_rows. Times only estimate where earlier recoveries are, so any loss may be theirs. */
 static int verify_recovered(struct sync *s, struct sc_err *err)
 {
-	int intact, lost;
+	uint64_t from = UINT64_MAX;
+	int rc, intact, lost;
 
 	if (s->recovered_rows != ROWS_UNREAD)
 		return 0;
-	intact = sc_gate_verify_recovered(s->archive->log, s->archive, err);
+	rc = find_earlier_recoveries(s, &from, err);
+	if (rc < 0)
+		return rc;
+	intact = sc_gate_verify_recovered(s->archive->log, s->archive, from, err);
 	if (intact < 0)
 		return intact;
 	if (!intact)
@@ -444,8 +514,40 @@ static int keep_unverified(struct sync *s, struct sc_err *err)
 
 static bool are_same(const struct sc_pieces *a, const struct sc_pieces *b)
 {
+	if (a->count && a->recovered != b->recovered)
+		return false;
 	return a->count == b->count &&
 	       (!a->count || memcmp(a->items, b->items, a->count * sizeof(*a->items)) == 0);
+}
+
+static void announce_upload(const struct sc_archive *archive)
+{
+	struct sc_err warning;
+
+	if (!archive->warn)
+		return;
+	sc_err_set(&warning, SC_E_CONFIG, "copied set-aside messages to",
+		   "they are whole, with any fields that --map removes");
+	sc_err_on(&warning, "archive", archive->url);
+	sc_err_next(&warning,
+		    "if its readers must not see them, recover or delete %s/" SC_REFUSED_FILE
+		    ", and run sc-seal again",
+		    SC_WORD(sc_log_path(archive->log)));
+	archive->warn(&warning);
+}
+
+/* A log that is being restored cannot be read yet. */
+static int find_last_recovered(struct sync *s, struct sc_err *err)
+{
+	struct sc_ext ext;
+
+	if (!sc_archive_restores(s->archive))
+		return sc_log_notes(s->archive->log, find_recovered, &s->now.recovered, err);
+	for (struct sc_span rest = s->plan.facts; sc_ext_next(&rest, &ext);)
+		if (ext.kind == SC_EXT_NOTE)
+			find_recovered(&s->now.recovered, &ext.note, err);
+	s->plan.recovered = s->now.recovered;
+	return 0;
 }
 
 static int upload(struct sync *s, bool list_is_damaged, struct sc_err *err)
@@ -453,7 +555,7 @@ static int upload(struct sync *s, bool list_is_damaged, struct sc_err *err)
 	int waits = 0, rc = sc_side_files_open(s->archive->log, &s->own, err);
 
 	for (size_t i = s->own.count; rc == 0 && i > 0; i--) /* the older one first */
-		rc = upload_file(s, &s->own.items[i - 1], err);
+		rc = upload_privately(s, &s->own.items[i - 1], err);
 	if (rc == 0 && sc_archive_restores(s->archive))
 		rc = keep_unverified(s, err);
 	else if (rc == 0)
@@ -487,15 +589,18 @@ static int run(struct sc_archive *archive, uint64_t last, struct sc_span facts, 
 			  .plan.facts = facts,
 			  .text = SC_PIECE_TEXT };
 	const int list = sc_pieces_read(archive, &s.old, err);
-	int rc = MIN(list, 0);
+	int rc = list < 0 ? list : find_last_recovered(&s, err);
 
-	if (list == SC_STORED_DAMAGED && sc_archive_restores(archive) && archive->can_list)
+	if (rc == 0 && list == SC_STORED_DAMAGED && sc_archive_restores(archive) &&
+	    archive->can_list)
 		rc = sc_pieces_find(archive, &s.old, err);
 	if (rc == 0 && !sc_log_store(archive->log))
 		rc = sc_archive_restores(archive) ? adopt_restored(&s, err)
 						  : adopt_unrecovered(&s, err);
 	if (rc == 0 && archive->role != SC_ROLE_COPIER)
 		rc = upload(&s, list == SC_STORED_DAMAGED, err);
+	if (rc >= 0 && list == SC_STORED_ABSENT && s.now.count)
+		announce_upload(archive);
 	sc_bytes_done(&s.text);
 	free(s.plan.items);
 	free(s.old.items);

@@ -19,6 +19,7 @@ struct sc_side_piece {
 struct sc_pieces {
 	struct sc_side_piece *items;
 	size_t count, cap;
+	uint64_t recovered; /* the last recovered row that its writer knew; UINT64_MAX if a list does not say */
 };
 
 int sc_pieces_add(struct sc_pieces *list, struct sc_side_piece piece, struct sc_err *err);
@@ -32,13 +33,21 @@ int sc_pieces_write(struct sc_archive *archive, const struct sc_pieces *old, con
 		    struct sc_err *err);
 /* Returns an enum sc_stored, or an error. Unless it is valid, that is warned of, and TEXT has what is left. */
 int sc_piece_get(struct sc_archive *archive, uint64_t hash, struct sc_bytes *text, struct sc_err *err);
-int sc_piece_put(struct sc_archive *archive, uint64_t hash, struct sc_span text, struct sc_err *err);
+int sc_piece_put(struct sc_archive *archive, uint64_t hash, struct sc_span text, const struct stat *original,
+		 struct sc_err *err);
+/* Makes the pieces of LIST from index FIRST on no more readable than ORIGINAL. */
+void sc_pieces_restrict(struct sc_archive *archive, const struct sc_pieces *list, size_t first,
+			const struct stat *original);
 
 /* refused_plan.c. FIRST is the index in LIST of a file's first piece. */
 size_t sc_pieces_file_end(const struct sc_pieces *list, size_t first);
-/* 1 and the file's sc_refused_hash; 0: a piece is unreadable. */
-int sc_pieces_hash_file(struct sc_archive *archive, const struct sc_pieces *list, size_t first,
-			uint64_t *ret_hash, struct sc_err *err);
+struct sc_side_summary {
+	uint64_t hash, earlier_hash; /* sc_refused_hash of the file, with and without its last record */
+	int64_t last_us;             /* when the last message was received */
+};
+/* 1; 0: a piece is unreadable, and SUMMARY describes the records up to there. */
+int sc_pieces_summarize(struct sc_archive *archive, const struct sc_pieces *list, size_t first,
+			struct sc_side_summary *summary, struct sc_err *err);
 /* Whether NOTE shows that the last recovered file had this HASH before it grew. */
 bool sc_side_note_has_hash(const struct sc_note *note, uint64_t hash);
 
@@ -49,9 +58,10 @@ struct sc_side_begun {
 	bool has_rows;   /* in the restored log */
 };
 
-/* The caller sets only `facts`, and frees `items`. */
+/* The caller sets only the first two members, and frees `items`. */
 struct sc_side_plan {
 	struct sc_span facts; /* the sources and notes of a restored log */
+	uint64_t recovered;   /* its last recovered row, or 0 */
 	struct sc_side_begun *items;
 	size_t count, cap;
 	struct sc_side_begun apart; /* id 0: none */

@@ -67,6 +67,7 @@ static int parse(struct sc_span text, struct sc_pieces *list, struct sc_err *err
 	    !sc_meta_is_intact(text, &root) || !sc_json_get(&root, "pieces", &pieces) ||
 	    pieces.kind != SC_JSON_ARRAY)
 		return SC_STORED_DAMAGED;
+	sc_json_get_u64(&root, "recovered", &list->recovered);
 	sc_json_walk_init(&walk, &pieces);
 	while (sc_json_walk_next(&walk, NULL, &item)) {
 		struct sc_side_piece piece;
@@ -86,6 +87,7 @@ int sc_pieces_read(struct sc_archive *archive, struct sc_pieces *list, struct sc
 	char key[SC_ARCHIVE_KEY];
 	int rc;
 
+	list->recovered = UINT64_MAX;
 	sc_archive_name(archive, LIST, key);
 	rc = get(archive, key, &text, err);
 	if (rc >= 0)
@@ -145,6 +147,7 @@ int sc_pieces_write(struct sc_archive *archive, const struct sc_pieces *old,
 	uint64_t n[FIELDS];
 	int rc;
 
+	sc_jsonw_u64(&w, "recovered", list->recovered);
 	sc_jsonw_array(sc_jsonw_newline(&w), "pieces");
 	for (size_t i = 0; i < list->count; i++) {
 		memcpy(n, &list->items[i], sizeof(n));
@@ -171,6 +174,13 @@ int sc_piece_get(struct sc_archive *archive, uint64_t hash, struct sc_bytes *tex
 	char key[SC_ARCHIVE_KEY];
 	int rc = get(archive, key_of(archive, hash, key), text, err);
 
+	/* A private piece must not keep another user from restoring the rows. */
+	if (rc == SC_E_NOAUTH && sc_store_folder(archive->store) && err && archive->warn) {
+		sc_err_next(err, "its set-aside messages stay in the archive; to get them too, "
+				 "ask its owner for read permission");
+		archive->warn(err);
+		return SC_STORED_DAMAGED;
+	}
 	if (rc < 0)
 		return rc;
 	if (text->len && XXH3_64bits(text->data, text->len) == hash)
@@ -179,10 +189,21 @@ int sc_piece_get(struct sc_archive *archive, uint64_t hash, struct sc_bytes *tex
 	return rc ? SC_STORED_DAMAGED : SC_STORED_ABSENT;
 }
 
-int sc_piece_put(struct sc_archive *archive, uint64_t hash, struct sc_span text, struct sc_err *err)
+int sc_piece_put(struct sc_archive *archive, uint64_t hash, struct sc_span text,
+		 const struct stat *original, struct sc_err *err)
 {
 	char key[SC_ARCHIVE_KEY];
 
-	return sc_store_put(sc_archive_writable(archive), key_of(archive, hash, key), text.data,
-			    text.len, SC_STORE_ALWAYS, NULL, err);
+	return sc_store_put_private(sc_archive_writable(archive), key_of(archive, hash, key), text,
+				    original, err);
+}
+
+void sc_pieces_restrict(struct sc_archive *archive, const struct sc_pieces *list, size_t first,
+			const struct stat *original)
+{
+	char key[SC_ARCHIVE_KEY];
+
+	for (size_t i = first; i < list->count; i++)
+		sc_store_restrict(sc_archive_writable(archive),
+				  key_of(archive, list->items[i].hash, key), original);
 }

@@ -20,29 +20,32 @@ size_t sc_pieces_file_end(const struct sc_pieces *list, size_t first)
 	return end;
 }
 
-int sc_pieces_hash_file(struct sc_archive *archive, const struct sc_pieces *list, size_t first,
-			uint64_t *ret_hash, struct sc_err *err)
+int sc_pieces_summarize(struct sc_archive *archive, const struct sc_pieces *list, size_t first,
+			struct sc_side_summary *summary, struct sc_err *err)
 {
 	const size_t end = sc_pieces_file_end(list, first);
 	struct sc_bytes text = SC_PIECE_TEXT;
-	uint64_t hash = 0, number = 0;
+	uint64_t number = 0;
 	int rc = SC_STORED_VALID;
 
+	*summary = (struct sc_side_summary){ .hash = 0 };
 	for (size_t i = first; rc == SC_STORED_VALID && i < end; i++) {
 		rc = sc_piece_get(archive, list->items[i].hash, &text, err);
 		for (struct sc_span rest = sc_bytes_span(&text); rest.len;) {
 			const struct sc_span line = sc_json_trim(sc_span_split(&rest, '\n'));
+			struct sc_refused record;
 
 			number++;
-			if (line.len)
-				hash = sc_refused_hash(hash, line, number);
+			if (!line.len)
+				continue;
+			summary->earlier_hash = summary->hash;
+			summary->hash = sc_refused_hash(summary->hash, line, number);
+			if (!rest.len && sc_refused_parse(line, &record))
+				summary->last_us = record.time_us;
 		}
 	}
 	sc_bytes_done(&text);
-	if (rc != SC_STORED_VALID)
-		return MIN(rc, 0);
-	*ret_hash = hash;
-	return 1;
+	return rc == SC_STORED_VALID ? 1 : MIN(rc, 0);
 }
 
 bool sc_side_note_has_hash(const struct sc_note *note, uint64_t hash)
@@ -70,25 +73,25 @@ int sc_side_plan_add(struct sc_side_plan *plan, struct sc_archive *archive,
 	struct sc_side_begun file = { .id = piece->file,
 				      .until = piece->until ? piece->until : UINT64_MAX };
 	struct sc_ext ext;
-	uint64_t hash = 0;
+	struct sc_side_summary summary;
 	int rc;
 
 	if (!piece->recovering && !plan->facts.len)
 		return 0;
-	rc = sc_pieces_hash_file(archive, list, first, &hash, err);
+	rc = sc_pieces_summarize(archive, list, first, &summary, err);
 	if (rc < 0)
 		return rc;
 	if (rc == 1)
-		snprintf(file.source, sizeof(file.source), SC_REFUSED_SOURCE, hash);
+		snprintf(file.source, sizeof(file.source), SC_REFUSED_SOURCE, summary.hash);
 	for (struct sc_span rest = plan->facts; rc == 1 && sc_ext_next(&rest, &ext);) {
 		file.has_rows |= ext.kind == SC_EXT_SOURCE && sc_span_is(ext.name, file.source);
 		plan->may_repeat |= ext.kind == SC_EXT_NOTE &&
-				    sc_side_note_has_hash(&ext.note, hash);
+				    sc_side_note_has_hash(&ext.note, summary.hash);
 	}
 	/* The archive has the rows of a recovery that it was not told of. The file returns whole,
 	 * because what that recovery set aside again was not uploaded. */
 	if (!piece->recovering) {
-		plan->may_repeat |= file.has_rows;
+		plan->may_repeat |= file.has_rows || plan->recovered > list->recovered;
 		return 0;
 	}
 	if (SC_ARRAY_RESERVE(plan->items, plan->cap, plan->count + 1) < 0)

@@ -92,7 +92,7 @@ static int read_side_file(struct sc_recovery_progress *p, int fd, const char *so
 /* The records of the stored rows will be skipped, and then deleted. */
 static int verify_stored(struct sc_log *log, struct sc_err *err)
 {
-	const int rc = sc_gate_verify_recovered(log, NULL, err);
+	const int rc = sc_gate_verify_recovered(log, NULL, UINT64_MAX, err);
 
 	if (rc != 0)
 		return rc;

@@ -483,3 +483,107 @@ leave_recovered() {
 	add 11 12
 	equal "$(find A/t -path '*/refused/*')" ''
 }
+
+@test "no piece of the old list is deleted unless the new list was written" {
+	use_s3
+	add 1 3
+	set_aside 4 9
+	upload
+	rm t/refused.jsonl
+	s3_rules '{"deny":["PutObject"]}'
+	run -77 upload
+	[[ $output == *t/refused.json* ]]
+	restores 4 9
+}
+
+@test "the first upload says that whole messages are archived, and how to remove them" {
+	add 1 3
+	set_aside 4 5
+	run -0 upload
+	[[ $output == *'fields that --map removes'*'recover or delete t/refused.jsonl'* ]]
+	set_aside 6 7
+	equal "$(upload 2>&1)" ''
+	rm t/refused.jsonl
+	upload
+	run -1 grep -r '"message":' A
+}
+
+@test "a copy in a directory is no more readable than the side file" {
+	umask 022
+	add 1 3
+	set_aside 4 5
+	upload
+	equal "$(stat -c %a A/t/refused/*)" 644
+	chmod 640 t/refused.jsonl
+	upload
+	equal "$(stat -c %a A/t/refused/*)" 640
+	chmod 600 t/refused.jsonl
+	set_aside 6 7
+	upload
+	equal "$(stat -c %a A/t/refused/*)" 600
+	sc-log backup t bk/t
+	equal "$(stat -c %a bk/t/refused.jsonl)" 600
+}
+
+@test "a user who may not read the messages restores the rows, and gets the messages later" {
+	local unprivileged=()
+
+	((EUID != 0)) || unprivileged=(setpriv '--bounding-set=-dac_override,-dac_read_search')
+	"${unprivileged[@]}" true || skip "cannot drop capabilities"
+	add 1 3
+	set_aside 4 5
+	upload
+	rm -r t
+	chmod 0 A/t/refused/*
+	run -0 "${unprivileged[@]}" sc-log restore t --archive A
+	[[ $output == *'ask its owner for read permission'* ]]
+	has_rows t 3
+	chmod 644 A/t/refused/*
+	upload
+	records 4 5 | cmp - t/refused.jsonl
+}
+
+@test "messages stay while the rows of a recovery before the latest are damaged" {
+	leave_recovered
+	set_aside 13 14
+	recover t
+	flip "$(segment t 4)"
+	flip "$(segment A/t 4)"
+	run upload --check-archive --scrub none
+	records 4 9 | cmp - A/t/refused/*
+	[[ $output == *"copy the objects in"*A/t/refused/* ]]
+	cp intact "$(segment t 4)"
+	upload --scrub 0
+	add 15 16
+	equal "$(find A/t -path '*/refused/*')" ''
+}
+
+@test "the archive keeps the messages of a resumed recovery whose trimmed rows are damaged" {
+	add 1 3
+	records 4 9 >interrupted
+	sc-capture -q --log t interrupted
+	mv interrupted t/refused.recovering.jsonl
+	upload --force
+	add 10 12
+	sc-log trim t --before 10
+	flip "$(segment A/t 4)"
+	recover t
+	run upload
+	records 4 9 | cmp - A/t/refused/*
+}
+
+@test "a restore warns of any recovery that the list of messages does not know" {
+	add 1 3
+	set_aside 4 5
+	upload
+	tar cf before.tar A/t/refused*
+	set_aside 6 99
+	recover t
+	set_aside 100 100
+	upload --force
+	run -0 sc-log restore trial/t --archive A --copy
+	[[ $output != *'may have stored'* ]]
+	tar xf before.tar # as if the run had ended after its rows
+	run -0 sc-log restore new/t --archive A
+	[[ $output == *'may have stored some of them already; delete those lines'* ]]
+}

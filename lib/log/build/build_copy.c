@@ -10,6 +10,7 @@
 
 #include "base/file.h"
 #include "cli/meter.h"
+#include "base/owner.h"
 #include "log/build/build_internal.h"
 #include "log/hole.h"
 #include "log/layout.h"
@@ -172,12 +173,29 @@ static int copy_record(const struct copy *c, const struct sc_layout_file *file, 
 	return rc;
 }
 
+/* The messages may have fields that the rows lack, so their copy is no more readable than FILE. */
+static int create_private(const struct copy *c, const struct sc_side_file *file, struct sc_err *err)
+{
+	char path[PATH_MAX];
+	struct stat original;
+	int fd = -1;
+	const int rc = sc_side_open(&c->build->log, file->name, path, &fd, err);
+
+	if (rc == 0 && fstat(fileno(file->stream), &original) == 0)
+		sc_owner_restrict(fd, &original);
+	sc_close(&fd);
+	return rc;
+}
+
 static int copy_messages(const struct copy *c, struct sc_err *err)
 {
 	struct sc_bytes text = { .max = SIZE_MAX / 2 };
 	struct sc_side_files files = { .count = 0 };
 	int rc = sc_side_files_open(c->from, &files, err);
 
+	for (size_t i = 0; rc == 0 && i < files.count; i++)
+		if (files.items[i].bytes)
+			rc = create_private(c, &files.items[i], err);
 	for (struct sc_side_file *file = files.items; file < files.items + files.count; file++)
 		for (uint64_t at = 0;
 		     rc == 0 && (rc = sc_side_read(file, at, MESSAGES_BYTES, &text, err)) == 1;
