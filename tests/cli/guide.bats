@@ -69,7 +69,7 @@ teardown() { sc_teardown; }
 
 @test "the recipes, except those that need the tools of another suite" {
 	guide list recipes.md | while read -r heading; do
-		grep -qF "'$heading'" "$SC_TESTS"/{interop/cookbook,package/readme}.bats || echo "$heading"
+		grep -qF "'$heading'" "$SC_TESTS"/{interop/cookbook,interop/minio-guide,package/readme}.bats || echo "$heading"
 	done >headings
 	mapfile -t headings <headings
 	follow_guide recipes.md 'More recipes' "${headings[@]}"

@@ -508,6 +508,14 @@ leave_recovered() {
 	run -1 grep -r '"message":' A
 }
 
+@test "the manual's try keeps a removed field out of every copy" {
+	printf '{"p":"%s","email":"a@example.org"}\n' N/A 1 >feed
+	sc-capture --source-cmd 'cat feed' --map 'try ({p: (.p | tonumber)}) catch {failed: true}' --log t --count 2
+	upload --ship
+	equal "$(sc-catchup A/t --payload)" $'{"failed":true}\n{"p":1}'
+	run -1 grep -r a@example t A
+}
+
 @test "a copy in a directory is no more readable than the side file" {
 	umask 022
 	add 1 3
