@@ -183,7 +183,8 @@ static bool parse_epoch(const struct sc_json *root, struct sc_archive_epoch *now
 	       sc_json_get_u64(root, "epoch", &now->epoch) && now->epoch != 0 &&
 	       sc_json_get_u64(root, "floor", &now->floor) &&
 	       read_number(root, "named", &now->named) &&
-	       read_number(root, "lowest", &now->lowest) && read_burns(root, now);
+	       read_number(root, "lowest", &now->lowest) && read_burns(root, now) &&
+	       read_number(root, "start", &now->start);
 }
 
 static bool is_paged(const struct sc_json *root)
@@ -239,6 +240,32 @@ int sc_archive_read_epoch(struct sc_archive *archive, struct sc_archive_epoch *r
 	if (rc == 0)
 		*ret_epoch = now;
 	return rc;
+}
+
+static bool has_later_epoch(const struct sc_archive_items *list, uint64_t epoch)
+{
+	for (size_t i = 0; i < list->count; i++)
+		if (list->items[i].epoch > epoch)
+			return true;
+	return false;
+}
+
+/* An older epoch.json that was put back would hide the objects of later owners. */
+static void prefer_later_claim(struct sc_archive *archive, const struct sc_archive_found *found,
+			       struct sc_archive_epoch *epoch)
+{
+	const bool is_suspect = has_later_epoch(&found->segments, epoch->epoch) ||
+				has_later_epoch(&found->ships, epoch->epoch);
+	struct sc_archive_epoch claim;
+	struct sc_err why;
+
+	if (!is_suspect || archive->relocated || !read_claim(archive, &claim) ||
+	    claim.epoch <= epoch->epoch)
+		return;
+	memcpy(claim.etag, epoch->etag, sizeof(claim.etag));
+	*epoch = claim;
+	sc_archive_invalid(archive, SC_ARCHIVE_EPOCH, "it is older than list.json", &why);
+	sc_archive_note_bad(archive, SC_FILE_EPOCH, &why);
 }
 
 static int each_ship(void *arg, const struct sc_store_item *object, struct sc_err *err)
@@ -483,6 +510,8 @@ static int refresh_once(struct sc_archive *archive, bool partial, struct sc_err 
 	 * there after it was replaced is in a range that is burned */
 	if (rc == 0)
 		rc = sc_archive_read_epoch(archive, &epoch, err);
+	if (rc == 0)
+		prefer_later_claim(archive, &found, &epoch);
 	if (rc == SC_E_NOLOG && listed) {
 		sc_err_clear(err);
 		rc = 0;
@@ -709,6 +738,8 @@ void sc_archive_state(const struct sc_archive *archive, struct sc_archive_state 
 	} else if (ships->count) {
 		first = ships->items[0].first;
 	}
+	if (archive->role == SC_ROLE_READER && sc_archive_lost_start(archive).first)
+		first = archive->epoch.start;
 	*ret_state = (struct sc_archive_state){
 		.url = archive->url,
 		.stream_id = archive->stream_id,

@@ -82,8 +82,7 @@ int sc_archive_offset_at(struct sc_archive *archive, int64_t when_us, uint64_t *
  * next_offset if it is not archived yet. */
 int sc_archive_row_offset(struct sc_archive *archive, uint64_t row, uint64_t *ret_offset,
 		struct sc_err *err);
-/* 1 and the point before the first row; 0 if there is no segment, or the start is lost or expired.
- * Its bytes and time are those of the first segment, even if pieces precede that. */
+/* 1 and the point before the first row, without its time; 0 if that row is lost or cannot be counted. */
 int sc_archive_start(struct sc_archive *archive, struct sc_log_point *ret_point, struct sc_err *err);
 /* The point before the oldest segment within LIMIT from which no row is missing up to END. */
 int sc_archive_unbroken_start(struct sc_archive *archive, const struct sc_keep *limit,
@@ -93,7 +92,7 @@ int sc_archive_settings(struct sc_archive *archive, struct sc_settings *settings
 /* Where to start reading the rows from WHEN on: sc_archive_offset_at, or the start of a hole just
  * before that row, which may have had rows of that time. */
 int sc_archive_offset_since(struct sc_archive *archive, int64_t when_us, uint64_t *ret_offset, struct sc_err *err);
-/* How many rows were appended up to the archive's end. */
+/* How many rows were appended up to the archive's end. Without a segment or an anchor, only its own. */
 int sc_archive_count_rows(struct sc_archive *archive, uint64_t *ret_rows, struct sc_err *err);
 /* 1 and how many of them the objects before OFFSET account for, without reading a later one; 0: unknown. */
 int sc_archive_count_before(struct sc_archive *archive, uint64_t offset, uint64_t *ret_rows, struct sc_err *err);

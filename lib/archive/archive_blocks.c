@@ -30,6 +30,7 @@ struct sc_archive_blocks {
 	uint64_t pos; /* of the next block */
 	struct sc_hash hash;
 	uint64_t last_good;
+	uint64_t sealed; /* where the first segment with any of its rows begins, or a later one */
 	bool begun;
 };
 
@@ -95,12 +96,14 @@ int sc_archive_blocks_open_ahead(struct sc_archive *archive, const struct sc_arc
 				 struct sc_err *err)
 {
 	struct sc_archive_blocks *b = sc_calloc(1, sizeof(*b));
+	const size_t segment = sc_archive_item_of(archive, item->first);
 	int rc;
 
 	if (!b)
 		return sc_err_nomem(err, TRIED);
 	b->store = archive->store;
 	b->item = *item;
+	b->sealed = segment < archive->count ? archive->items[segment].first : UINT64_MAX;
 	b->ahead = ahead;
 	sc_forecast_enter(ahead, SC_FORECAST_SHIPPED, item);
 	b->last_good = item->first - 1;
@@ -131,17 +134,20 @@ const char *sc_archive_blocks_name(const struct sc_archive_blocks *b)
 int sc_archive_blocks_damaged(const struct sc_archive_blocks *b, const char *what,
 			      struct sc_err *err)
 {
+	const uint64_t last = b->sealed > b->last_good + 1 ? MIN(b->sealed - 1, b->item.last)
+							   : b->item.last;
+
 	sc_err_set(err, SC_E_DATA, TRIED, "%s at byte %llu; the last good offset is %llu", what,
 		   (unsigned long long)b->pos, (unsigned long long)b->last_good);
 	sc_err_on(err, "file", b->name);
 	sc_err_next(err,
 		    "replace the file with an intact copy, or continue after it with --from %llu",
-		    (unsigned long long)b->item.last + 1);
+		    (unsigned long long)last + 1);
 	sc_err_field_str(err, "file", b->name);
 	sc_err_field_u64(err, "position", b->pos);
 	sc_err_field_u64(err, "last_good", b->last_good);
 	if (b->last_good < b->item.last)
-		sc_err_range(err, b->last_good + 1, b->item.last);
+		sc_err_range(err, b->last_good + 1, last);
 	return SC_E_DATA;
 }
 

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "archive/archive_internal.h"
+#include "archive/losses.h"
 
 #define FULL_CHECK_US (24 * 3600 * INT64_C(1000000))
 
@@ -128,6 +129,8 @@ int sc_archive_report_losses(struct sc_archive *archive, bool accept,
 	int rc = sc_archive_observes(archive) ? 0 : sc_archive_update_unseen(archive, err);
 
 	archive->accepts_loss = false; /* it applies once */
+	if (rc == 0 && accept)
+		rc = sc_archive_record_start(archive, err);
 	if (rc < 0 || !unseen->count)
 		return rc;
 	for (size_t i = 0; i < unseen->count; i++) {
@@ -192,6 +195,56 @@ static int audit_objects(struct sc_archive *archive, const struct sc_archive_opt
 	return SC_E_DATA;
 }
 
+/* Whether a reader stops at GAP, although no recorded loss explains that. */
+static bool is_new_loss(struct sc_archive *archive, const struct sc_losses *losses,
+			struct sc_offsets gap)
+{
+	enum sc_loss_state state;
+	struct sc_offsets known;
+	struct sc_err why;
+	uint64_t row;
+
+	/* The record spans the offset gaps between segments, so those cost no read. */
+	if (sc_ranges_reach(&archive->record.held, gap.first) >= gap.next)
+		return false;
+	if (sc_losses_next(losses, gap.first, &known, &state) && known.first < gap.next)
+		return false;
+	if (gap.first == archive->epoch.start)
+		return true;
+	return sc_archive_find_row(archive, gap.first, &row, NULL, &why) < 0 &&
+	       sc_err_has_cause(&why, SC_CAUSE_GAP);
+}
+
+/* list.json names no pieces, so only the offsets between the objects can show that one is missing. */
+static int audit_joins(struct sc_archive *archive, struct sc_err *err)
+{
+	struct sc_offsets gap = sc_archive_lost_start(archive);
+	struct sc_losses losses = { .latest_us = 0 };
+	struct sc_archive_item item;
+	struct sc_err ignored; /* the check reports a damaged record separately */
+	bool more = sc_archive_object_at(archive, 0, &item) &&
+		    sc_archive_losses_list(archive->log, &losses, &ignored) == 0;
+
+	while (more && !is_new_loss(archive, &losses, gap)) {
+		gap.first = item.last + 1;
+		more = sc_archive_object_at(archive, gap.first, &item);
+		gap.next = item.first;
+	}
+	sc_losses_done(&losses);
+	if (!more)
+		return 0;
+	if (gap.first < sc_settings_of(archive->log)->floor.offset)
+		return refuse_lost(archive, gap.first, gap.next - 1, false, err);
+	sc_err_set(err, SC_E_DATA, "cannot read",
+		   "the objects with offsets %llu to %llu are missing",
+		   (unsigned long long)gap.first, (unsigned long long)gap.next - 1);
+	sc_err_on(err, "archive", archive->url);
+	sc_err_next(err, "repair it with: sc-seal %s --scrub 0",
+		    SC_WORD(sc_log_path(archive->log)));
+	sc_err_cause(err, SC_CAUSE_DAMAGED);
+	return SC_E_DATA;
+}
+
 /* Lost rows are reported in preference to a damaged object, which may have another copy. */
 int sc_archive_audit(struct sc_archive *archive, const struct sc_archive_options *options,
 		     struct sc_err *err)
@@ -203,6 +256,8 @@ int sc_archive_audit(struct sc_archive *archive, const struct sc_archive_options
 	if (rc < 0 && !sc_err_has_cause(err, SC_CAUSE_DAMAGED))
 		return rc;
 	lost = sc_archive_report_losses(archive, false, options, &loss);
+	if (lost == 0 && rc == 0 && !sc_archive_observes(archive))
+		return audit_joins(archive, err);
 	if (lost == 0)
 		return rc;
 	*err = loss;

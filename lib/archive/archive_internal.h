@@ -28,6 +28,7 @@
 
 #include "base/clock.h"
 #include "base/sys.h"
+#include "archive/format/join.h"
 #include "archive/gate.h"
 #include "archive/holdings.h"
 #include "archive/pages.h"
@@ -73,16 +74,6 @@ struct sc_archive_items {
 	size_t count, cap;
 };
 
-/*
- * What an epoch began with. Offsets [first, next) are given by no log of this stream again (none,
- * when they are the same): whoever was replaced may have given them. What was put there in an
- * earlier epoch and ends at or above FROM is a late one of a machine that was replaced, and is
- * nothing.
- */
-struct sc_archive_burn {
-	uint64_t epoch, first, next, from;
-};
-
 /* epoch.json */
 struct sc_archive_epoch {
 	char stream_id[40];
@@ -91,6 +82,7 @@ struct sc_archive_epoch {
 	char host[SC_ARCHIVE_HOST];
 	int64_t since_us;
 	uint64_t floor;           /* rows below are given up */
+	uint64_t start;           /* the offset of the first row that it should have; 0: not recorded */
 	uint64_t named;           /* from that epoch on names say the epoch; 0: they never did */
 	uint64_t lowest;          /* what came before that epoch counts for nothing; 0: all counts */
 	struct sc_archive_burn burns[SC_ARCHIVE_BURNS_MAX]; /* ascending, apart */
@@ -233,6 +225,17 @@ static inline uint64_t sc_archive_log_version(const struct sc_log *log)
 	return sc_log_schema_version(log) + sc_settings_of(log)->time_fixes.count;
 }
 
+static inline struct sc_join_facts sc_archive_facts(const struct sc_archive *archive)
+{
+	const struct sc_archive_epoch *epoch = &archive->epoch;
+
+	return (struct sc_join_facts){ epoch->floor, epoch->start, epoch->burns, epoch->burn_count };
+}
+
+/* archive_count.c */
+/* Sets edge->rows from the listed objects before it, or to SC_UNCOUNTED. It never lists the archive. */
+int sc_archive_count_edge(struct sc_archive *archive, struct sc_edge *edge, struct sc_err *err);
+
 /* archive_key.c */
 /* The key of a segment; of another object. */
 void sc_archive_key(const struct sc_archive *archive, const struct sc_archive_item *item,
@@ -330,6 +333,11 @@ size_t sc_archive_cache_count(const struct sc_log *log);
 void sc_archive_cache_drop(struct sc_archive *archive);
 
 /* archive_start.c */
+/* The lost offsets from the recorded start to the first object or entry of list.json. Zeros if there are none. */
+struct sc_offsets sc_archive_lost_start(const struct sc_archive *archive);
+/* For the owner: the start that epoch.json should record, and writing it if it differs. */
+uint64_t sc_archive_due_start(struct sc_archive *archive);
+int sc_archive_record_start(struct sc_archive *archive, struct sc_err *err);
 /* How many segments, from the oldest, exceed the age or size of LIMIT. The newest never does. */
 int sc_archive_count_beyond(struct sc_archive *archive, const struct sc_keep *limit, int64_t now_us,
 			    size_t *ret_count, struct sc_err *err);

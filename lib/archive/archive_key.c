@@ -96,6 +96,8 @@ void sc_archive_burn_append(struct sc_archive_epoch *epoch, struct sc_archive_bu
 		if (earlier->first > burn.from)
 			earlier->first = burn.from;
 	}
+	if (burn.from <= epoch->start) /* the new owner may not have that row */
+		epoch->start = 0;
 	epoch->burns[epoch->burn_count++] = burn;
 }
 

@@ -57,6 +57,10 @@ int sc_archive_fence(struct sc_archive *archive, struct sc_err *err)
 
 	if (rc < 0)
 		return rc;
+	/* list.json has stood in for this very object. */
+	if (now.epoch < archive->epoch.epoch && archive->epoch.needs_rewrite &&
+	    !strcmp(now.etag, archive->epoch.etag))
+		now = archive->epoch;
 	if (strcmp(now.stream_id, archive->stream_id) != 0) {
 		sc_err_set(err, SC_E_CONFIG, TRIED,
 			   "'%s' holds another stream of that name, %s; this one is %s",
@@ -101,6 +105,8 @@ static void put_epoch(struct sc_jsonw *w, const struct sc_archive_epoch *now)
 	sc_jsonw_time(sc_jsonw_newline(w), "since", now->since_us);
 	sc_jsonw_i64(sc_jsonw_newline(w), "since_us", now->since_us);
 	sc_jsonw_u64(sc_jsonw_newline(w), "floor", now->floor);
+	if (now->start)
+		sc_jsonw_u64(sc_jsonw_newline(w), "start", now->start);
 	if (now->named)
 		sc_jsonw_u64(sc_jsonw_newline(w), "named", now->named);
 	if (now->lowest)
@@ -185,6 +191,8 @@ int sc_archive_take_over(struct sc_archive *archive, struct sc_err *err)
 	memcpy(r->owner, now.owner, sizeof(r->owner));
 	r->epoch = now.epoch;
 	r->pending = true;
+	if (!archive->epoch.epoch && !sc_archive_restores(archive))
+		now.start = sc_archive_due_start(archive);
 	rc = sc_holdings_write(archive, err);
 	if (rc == 0)
 		rc = sc_archive_write_epoch(archive, &now, err);

@@ -234,22 +234,18 @@ static void note_hole(struct sc_archive *archive, uint64_t first, uint64_t last,
 static void tell_skipped(struct sc_archive *archive, const struct sc_sealed *oldest,
 			 const struct sc_archive_options *o)
 {
-	struct sc_archive_ends ends = { .rows_after = 0 };
+	const struct sc_edge first = SC_EDGE(oldest->first, oldest->rows_before);
 	struct sc_archive_state kept;
 	struct sc_err ignored;
-	uint64_t from = 0, shipped;
+	struct sc_edge end;
 
 	sc_archive_state(archive, &kept);
 	if (kept.first_offset == kept.next_offset || kept.next_offset >= oldest->first ||
 	    archive->listed_next >= oldest->first)
 		return;
-	if (archive->count) {
-		if (sc_archive_peek(archive, archive->count - 1, &ends, &ignored) < 0)
-			return;
-		from = archive->items[archive->count - 1].last + 1;
-	}
-	if (sc_archive_rows_shipped(archive, from, oldest->first, &shipped, &ignored) == 0 &&
-	    ends.rows_after + shipped < oldest->rows_before)
+	end = SC_EDGE(kept.next_offset, SC_UNCOUNTED);
+	if (sc_archive_count_edge(archive, &end, &ignored) == 0 &&
+	    !sc_join_is_whole(SC_NO_FACTS, end, first))
 		note_hole(archive, kept.next_offset, oldest->first - 1, o);
 }
 
@@ -482,6 +478,8 @@ int sc_archive_push(struct sc_archive *archive, const struct sc_archive_options 
 		rc = sc_archive_write_epoch(archive, &archive->epoch, err);
 	if (rc == 0)
 		rc = sc_archive_put_log(archive, writes, err);
+	if (rc == 0)
+		rc = sc_archive_record_start(archive, err);
 	if (rc == 0)
 		rc = sc_holdings_candidates(archive, &items, &count, err);
 	if (rc == 0)

@@ -110,79 +110,61 @@ static void leave(struct sc_archive_reader *r)
 	r->rest.rows = 0;
 }
 
-/* How many rows were appended up to the end of the item before I. */
-static int look_before(struct sc_archive_reader *r, size_t i, struct sc_err *err)
+/* Sets the chain to the end of the last object before OFFSET, if there is one. */
+static int chain_before(struct sc_archive_reader *r, uint64_t offset, struct sc_err *err)
 {
-	struct sc_archive_ends ends;
-	int rc = sc_archive_peek(r->archive, i - 1, &ends, err);
+	struct sc_archive *archive = r->archive;
+	const struct sc_archive_item *ships = archive->ships.items;
+	const size_t i = sc_archive_item_of(archive, offset);
+	const size_t j = sc_archive_at(ships, archive->ships.count, r->offset);
+	struct sc_archive_ends ends = { .rows_after = 0 };
+	int rc = 0;
 
-	if (rc == 0) {
-		r->before_last = r->archive->items[i - 1].last;
-		r->before_rows = ends.rows_after;
-	}
+	if (j > 0 && (i == 0 || ships[j - 1].last > archive->items[i - 1].last))
+		rc = sc_archive_blocks_chain(archive, &ships[j - 1], &ends.chain, err);
+	else if (i > 0)
+		rc = sc_archive_peek(archive, i - 1, &ends, err);
+	r->chain = ends.chain;
+	r->chained = rc == 0 && (i || j);
 	return rc;
 }
 
-/* Sets the chain to the end of a shipped PIECE. */
-static int chain_after(struct sc_archive_reader *r, const struct sc_archive_item *piece,
-		       struct sc_err *err)
+/* The segment that was just read saves a request. */
+static int count_edge(struct sc_archive_reader *r, struct sc_edge *edge, struct sc_err *err)
 {
-	int rc = sc_archive_blocks_chain(r->archive, piece, &r->chain, err);
-
-	r->chained = rc == 0;
-	return rc;
+	if (!r->before_last || r->before_last + 1 != edge->offset)
+		return sc_archive_count_edge(r->archive, edge, err);
+	edge->rows = r->before_rows;
+	return 0;
 }
 
-/*
- * Whether an owner has skipped all offsets from the reader's to FIRST. After a partial restore, neither the
- * row counts nor the chain need show that.
- */
-static bool follows_skip(const struct sc_archive_reader *r, uint64_t first)
+/* Whether the offsets alone show that no row lies between the reader and FIRST. */
+static bool reaches(const struct sc_archive_reader *r, uint64_t first)
 {
-	return first > r->offset && sc_archive_past(&r->archive->epoch, r->offset) >= first;
+	return sc_join_is_whole(sc_archive_facts(r->archive), SC_EDGE(r->offset, SC_UNCOUNTED),
+				SC_EDGE(first, SC_UNCOUNTED));
 }
 
-/* The archive's first segment has to continue the shipped pieces before it, if there are any. */
-static int check_first_join(struct sc_archive_reader *r, const struct sc_segment_info *info,
-			    struct sc_err *err)
-{
-	const struct sc_archive_items *ships = &r->archive->ships;
-	size_t j = sc_archive_at(ships->items, ships->count, r->offset);
-	int rc;
-
-	if (j == 0)
-		return 0;
-	rc = r->chained ? 0 : chain_after(r, &ships->items[j - 1], err);
-	if (rc == 0 && !sc_hash_same(&info->tie.before, &r->chain))
-		rc = missing(r, r->offset - 1, info->first, err);
-	return rc;
-}
-
-/* Item I is open as SEGMENT, and nothing of what comes before it is held from r->offset on: is
- * nothing missing? */
+/* Item I, which is open as SEGMENT, is the next object. Fails if rows may be lost before it. */
 static int check_join(struct sc_archive_reader *r, size_t i, struct sc_archive_segment *segment,
 		      struct sc_err *err)
 {
-	const struct sc_archive_item *items = r->archive->items;
 	const struct sc_segment_info *info = sc_segment_info(sc_archive_segment_inner(segment));
-	uint64_t shipped;
+	const struct sc_edge right = { info->first, info->tie.rows_before, &info->tie.before };
+	struct sc_edge left = SC_EDGE(r->offset, SC_UNCOUNTED);
 	int rc = 0;
 
-	if (items[i].first <= r->offset || follows_skip(r, info->first))
+	if (reaches(r, info->first))
 		return 0;
-	if (i == 0)
-		return check_first_join(r, info, err);
-	if (items[i - 1].unseen)
-		return missing(r, r->offset - 1, items[i].first, err);
-	if (r->before_last != items[i - 1].last)
-		rc = look_before(r, i, err);
-	if (rc < 0 || info->tie.rows_before == r->before_rows)
+	if (i == 0 || !r->archive->items[i - 1].unseen)
+		rc = count_edge(r, &left, err);
+	if (rc == 0 && i == 0 && left.rows == SC_UNCOUNTED) {
+		rc = r->chained ? 0 : chain_before(r, r->offset, err);
+		left.chain = r->chained ? &r->chain : NULL;
+	}
+	if (rc < 0 || sc_join_is_whole(sc_archive_facts(r->archive), left, right))
 		return rc;
-	rc = sc_archive_rows_shipped(r->archive, items[i - 1].last + 1, items[i].first, &shipped,
-				     err);
-	if (rc == 0 && info->tie.rows_before != r->before_rows + shipped)
-		rc = missing(r, r->offset - 1, items[i].first, err);
-	return rc;
+	return missing(r, r->offset - 1, info->first, err);
 }
 
 /* The first offset from OFFSET on that is not known to be lost. */
@@ -229,27 +211,6 @@ static int look_again(struct sc_archive_reader *r, const struct sc_archive_item 
 	return rc < 0 ? rc : check_offset(r, err);
 }
 
-/* The chain at the end of what is before ship J: another one, or a segment. */
-static int chain_before(struct sc_archive_reader *r, size_t j, struct sc_err *err)
-{
-	struct sc_archive *archive = r->archive;
-	const struct sc_archive_item *ships = archive->ships.items;
-	size_t i = sc_archive_item_of(archive, ships[j].first);
-	struct sc_archive_ends ends;
-	int rc;
-
-	if (j > 0 && (i == 0 || ships[j - 1].last > archive->items[i - 1].last))
-		return chain_after(r, &ships[j - 1], err);
-	if (i == 0)
-		return 0;
-	rc = sc_archive_peek(archive, i - 1, &ends, err);
-	if (rc == 0) {
-		r->chain = ends.chain;
-		r->chained = true;
-	}
-	return rc;
-}
-
 /* Before segment I, was something shipped that has the next row? */
 static bool is_shipped(const struct sc_archive_reader *r, size_t i)
 {
@@ -282,7 +243,7 @@ static int enter_ship(struct sc_archive_reader *r, struct sc_err *err)
 	if (j == ships->count)
 		return 0;
 	if (!r->chained && ships->items[j].first > r->offset)
-		rc = chain_before(r, j, err);
+		rc = chain_before(r, ships->items[j].first, err);
 	if (rc == 0)
 		rc = sc_archive_blocks_open_ahead(r->archive, &ships->items[j], r->ahead, &blocks,
 						  err);
@@ -325,6 +286,8 @@ static int enter(struct sc_archive_reader *r, struct sc_err *err)
 			rc = check_offset(r, err);
 		if (rc < 0)
 			return rc;
+		if (r->offset < sc_archive_lost_start(archive).next)
+			return missing(r, r->offset - 1, sc_archive_lost_start(archive).next, err);
 		i = sc_archive_item_of(archive, r->offset);
 		if (i == archive->count || is_shipped(r, i)) {
 			const struct sc_archive_items *ships = &archive->ships;
@@ -530,7 +493,7 @@ static int chain_at_start(struct sc_archive_reader *r, uint64_t first, struct sc
 
 	if (j == ships->count || ships->items[j].first != r->first)
 		return 0;
-	rc = chain_before(r, j, err);
+	rc = chain_before(r, ships->items[j].first, err);
 	if (rc != SC_E_NOLOG)
 		return rc < 0 ? rc : 1;
 	return look_again(r, &gap, &r->gone_ship, err);
@@ -540,24 +503,8 @@ static bool continues_chain(const struct sc_archive_reader *r, const struct sc_b
 {
 	if (!r->chained || sc_hash_same(&block->prev, &r->chain))
 		return true;
-	return follows_skip(r, block->first) ||
+	return (block->first > r->offset && reaches(r, block->first)) ||
 	       sc_blocks_restarts_at(r->archive->stream_id, block, r->offset);
-}
-
-/* Whether an owner's skip leads to FIRST, and the last row before it is at or after the reader's offset. */
-static bool lacks_row_before_skip(const struct sc_archive_reader *r, uint64_t first)
-{
-	const struct sc_archive_epoch *epoch = &r->archive->epoch;
-
-	if (sc_archive_past(epoch, r->offset) > r->offset)
-		return false; /* an earlier skip may lead to this one */
-	for (size_t i = 0; i < epoch->burn_count; i++) {
-		const struct sc_archive_burn *burn = &epoch->burns[i];
-
-		if (burn->first < burn->next && burn->next == first)
-			return r->offset < MIN(burn->first, burn->from);
-	}
-	return false;
 }
 
 /* The chain passes over a segment that a partial restore has omitted, but the next anchor counts
@@ -567,25 +514,22 @@ static int check_anchor(struct sc_archive_reader *r, const struct sc_block *bloc
 {
 	const uint64_t anchored = sc_blocks_anchored_rows(block, data);
 	const struct sc_archive_item gap = { .first = r->first, .last = block->first - 1 };
-	const uint64_t from = MIN(r->offset, r->first); /* the piece's name may span the gap */
-	const bool is_after_gap = block->first > r->offset && !follows_skip(r, block->first);
-	uint64_t rows = r->before_rows;
+	/* The piece's name may span the gap. */
+	struct sc_edge left = SC_EDGE(MIN(r->offset, r->first), SC_UNCOUNTED);
 	int rc;
 
-	if (!anchored || !is_after_gap)
+	if (!anchored || reaches(r, block->first))
 		return 1;
-	if (sc_archive_item_of(r->archive, from) == 0) /* retention has left no count to compare */
-		return lacks_row_before_skip(r, block->first)
-			       ? missing(r, r->offset - 1, block->first, err)
-			       : 1;
-	rc = r->before_last + 1 == from ? 1 : sc_archive_count_before(r->archive, from, &rows, err);
+	rc = count_edge(r, &left, err);
 	if (rc == SC_E_NOLOG)
 		return look_again(r, &gap, &r->gone_ship, err);
-	if (rc == 1 && anchored > rows)
-		return missing(r, r->offset - 1, block->first, err);
 	if (rc < 0 && !sc_damage_caused(err))
 		return rc;
 	sc_err_clear(err); /* a damaged segment has no count to compare */
+	left.offset = r->offset;
+	if (sc_join_find(sc_archive_facts(r->archive), left, SC_EDGE(block->first, anchored)) ==
+	    SC_JOIN_LOST)
+		return missing(r, r->offset - 1, block->first, err);
 	return 1;
 }
 

@@ -52,6 +52,7 @@ static uint64_t count_offsets(const struct sc_ranges *set, struct sc_offsets wit
 static int lacks_rows(const struct recall *r, size_t i, struct sc_offsets gap, struct sc_err *err)
 {
 	struct sc_archive_ends before = { .rows_after = 0 }, after = { .rows_before = 0 };
+	const uint64_t explained = count_offsets(&r->explained, gap);
 	uint64_t shipped = 0;
 	struct sc_err why;
 	int rc = sc_archive_peek(r->archive, i - 1, &before, &why);
@@ -61,8 +62,9 @@ static int lacks_rows(const struct recall *r, size_t i, struct sc_offsets gap, s
 	if (rc == 0)
 		rc = sc_archive_rows_shipped(r->archive, gap.first, gap.next, &shipped, &why);
 	if (rc == 0)
-		return after.rows_before >
-		       before.rows_after + shipped + count_offsets(&r->explained, gap);
+		return sc_join_find(sc_archive_facts(r->archive),
+				    SC_EDGE(gap.first, before.rows_after + shipped + explained),
+				    SC_EDGE(gap.next, after.rows_before)) == SC_JOIN_LOST;
 	/* A neighbour that cannot be read has no count to compare. */
 	if (rc == SC_E_NOLOG || sc_damage_caused(&why) || sc_err_has_cause(&why, SC_CAUSE_OFFLINE))
 		return 0;

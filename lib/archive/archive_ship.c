@@ -323,6 +323,8 @@ int sc_archive_ship(struct sc_archive *archive, const struct sc_archive_options 
 			rc = sc_archive_put_log(archive, true, err);
 	}
 	if (rc >= 0)
+		rc = sc_archive_record_start(archive, err);
+	if (rc >= 0)
 		rc = ship_from(archive, &state, start, options, err);
 	return sc_archive_explain(archive, rc, err);
 }

@@ -1,4 +1,4 @@
-/* archive_start.c: where a new copy of a log can begin in its archive. */
+/* archive_start.c: where an archive begins, and where a new copy of its log can. */
 #include <sys/param.h>
 
 #include "archive/archive_internal.h"
@@ -50,37 +50,72 @@ static int point_before(struct sc_archive *archive, size_t i, struct sc_log_poin
 	return 1;
 }
 
-/* Moves POINT from the first segment back over the pieces before it. 1; 0: one of them is missing. */
-static int pass_pieces(struct sc_archive *archive, struct sc_log_point *point, struct sc_err *err)
+struct sc_offsets sc_archive_lost_start(const struct sc_archive *archive)
 {
-	struct sc_archive_state kept;
-	uint64_t rows;
-	int rc;
+	const struct sc_archive_epoch *epoch = &archive->epoch;
+	const struct sc_offsets none = { 0, 0 };
+	struct sc_edge end = SC_EDGE(0, SC_UNCOUNTED);
+	struct sc_archive_item first;
 
-	sc_archive_state(archive, &kept);
-	if (kept.first_offset >= point->offset)
-		return 1;
-	rc = sc_archive_rows_shipped(archive, kept.first_offset, point->offset, &rows, err);
-	if (rc < 0)
-		return rc == SC_E_NOLOG ? 0 : rc;
-	point->offset = kept.first_offset;
-	point->rows -= MIN(rows, point->rows);
-	return 1;
+	/* A reader that cannot list sees no pieces. */
+	if (!epoch->start || !archive->can_list || !sc_archive_object_at(archive, 0, &first))
+		return none;
+	end.offset = first.first;
+	if (archive->unseen.count)
+		end.offset = MIN(end.offset, archive->unseen.items[0].first);
+	if (sc_join_find(sc_archive_facts(archive), SC_EDGE(epoch->start, SC_UNCOUNTED), end) !=
+	    SC_JOIN_LOST)
+		return none;
+	for (size_t i = epoch->burn_count; i-- > 0;)
+		if (epoch->burns[i].next == end.offset)
+			end.offset = epoch->burns[i].first;
+	return (struct sc_offsets){ epoch->start, end.offset };
 }
 
-int sc_archive_start(struct sc_archive *archive, struct sc_log_point *ret_point, struct sc_err *err)
+static bool is_given_up(const struct sc_log *log, uint64_t offset)
 {
-	struct sc_log_point point;
-	int rc = sc_pages_seek(archive, 0, err);
+	struct sc_losses losses = { .latest_us = 0 };
+	struct sc_err ignored;
+	const bool found = sc_losses_read(log, &losses, &ignored) == 0 &&
+			   (sc_ranges_overlap(&losses.rows[SC_LOSS_ACCEPTED], offset, offset + 1) ||
+			    sc_ranges_overlap(&losses.rows[SC_LOSS_DROPPED], offset, offset + 1));
 
-	if (rc < 0 || !archive->count || !is_whole(archive, 0))
-		return MIN(rc, 0);
-	rc = point_before(archive, 0, &point, err);
-	if (rc == 1)
-		rc = pass_pieces(archive, &point, err);
-	if (rc == 1)
-		*ret_point = point;
-	return rc;
+	sc_losses_done(&losses);
+	return found;
+}
+
+/* The start is always the offset of a row, so an offset gap before that cannot look like a loss. */
+uint64_t sc_archive_due_start(struct sc_archive *archive)
+{
+	struct sc_archive_item first = { .first = UINT64_MAX };
+	const bool had_rows = sc_archive_object_at(archive, 0, &first) || archive->unseen.count ||
+			      archive->record.end || sc_archive_status_shipped(archive);
+	uint64_t start = archive->epoch.start;
+	struct sc_log_point row;
+	struct sc_err ignored;
+
+	if (!had_rows)
+		start = sc_log_locate(archive->log, 0, &row, &ignored) == 1 ? row.offset : 0;
+	if (!start || start < archive->epoch.floor || first.first <= start ||
+	    !is_given_up(archive->log, start))
+		return start;
+	return sc_archive_find_row(archive, 0, &start, NULL, &ignored) == 1 ? start : 0;
+}
+
+int sc_archive_record_start(struct sc_archive *archive, struct sc_err *err)
+{
+	const uint64_t start = archive->role == SC_ROLE_OWNER ? sc_archive_due_start(archive)
+							      : archive->epoch.start;
+	struct sc_archive_epoch now;
+	int rc;
+
+	if (start == archive->epoch.start)
+		return 0;
+	rc = sc_archive_fence(archive, err);
+	now = archive->epoch;
+	now.start = start;
+	archive->listed_anew = true;
+	return rc < 0 ? rc : sc_archive_write_epoch(archive, &now, err);
 }
 
 /* Reading every object twice is too expensive over a network, so there the owner's findings select them. */

@@ -47,10 +47,13 @@ static int time_in_ships(struct sc_archive *archive, size_t i, int64_t when_us,
 			 uint64_t *ret_offset, struct sc_err *err)
 {
 	struct sc_archive_items *ships = &archive->ships;
-	uint64_t from = i ? archive->items[i - 1].last + 1 : 1, at = 0;
 	uint64_t end = i < archive->count ? archive->items[i].first : UINT64_MAX;
+	uint64_t from, at = 0;
 	int rc = 0;
 
+	while (i > 0 && archive->items[i - 1].unseen)
+		i--;
+	from = i ? archive->items[i - 1].last + 1 : 1;
 	for (size_t j = sc_archive_at(ships->items, ships->count, from);
 	     rc == 0 && j < ships->count && ships->items[j].first < end; j++)
 		if (!ships->items[j].last_us || ships->items[j].last_us >= when_us)
@@ -189,6 +192,8 @@ int sc_archive_offset_since(struct sc_archive *archive, int64_t when_us, uint64_
 		last = archive->items[i - 1].last;
 	if (j > 0 && ships->items[j - 1].last > last)
 		last = ships->items[j - 1].last;
+	if (!last && sc_archive_lost_start(archive).first)
+		offset = archive->epoch.start;
 	*ret_offset = last ? sc_archive_past(&archive->epoch, last + 1) : offset;
 	return 0;
 }
@@ -283,6 +288,20 @@ static int search_row(struct sc_archive *archive, uint64_t n, size_t *ret_index,
 	return rc;
 }
 
+/* As sealed_row, for a row before the first intact segment. If it is lost, reading there reports that. */
+static int early_row(struct sc_archive *archive, uint64_t n, uint64_t *ret_offset,
+		     struct sc_err *err)
+{
+	struct sc_log_point start;
+	uint64_t rows;
+	int rc = sc_archive_start(archive, &start, err);
+
+	*ret_offset = 0;
+	if (rc == 1 && n > start.rows)
+		rc = tail_row(archive, 0, n - start.rows, ret_offset, &rows, err);
+	return rc < 0 ? rc : 1;
+}
+
 /* The row of the archive's segments, or between them, that has N rows before it. 1, or 0: none
  * has. */
 static int sealed_row(struct sc_archive *archive, uint64_t n, uint64_t *ret_offset,
@@ -303,22 +322,13 @@ static int sealed_row(struct sc_archive *archive, uint64_t n, uint64_t *ret_offs
 	if (rc == 0 && low < archive->count)
 		rc = sc_archive_peek(archive, low, &ends, err);
 	before = ends.rows_before;
-	if (rc == 0 && low > 0 && (low == archive->count || n < before)) {
-		*ret_offset =
-			archive->items[0].first; /* it is lost, as reading there will report */
-		return 1;
-	}
-	if (rc == 0 && n < before) { /* then LOW is 0: only what was shipped can be before it */
-		rc = sc_archive_rows_shipped(archive, 0, archive->items[0].first, &rows, err);
-		if (rc == 0 && rows)
-			return tail_row(archive, 0, n + rows > before ? n + rows - before : 0,
-					ret_offset, &rows, err);
-	}
+	if (rc == 0 && (low == archive->count || n < before))
+		return early_row(archive, n, ret_offset, err);
 	if (rc == 0)
 		rc = sc_archive_segment_open(archive, &archive->items[low], &segment, err);
 	if (rc == 0)
-		rc = sc_segment_find_row(sc_archive_segment_inner(segment),
-					 n > before ? n - before : 0, &place, err);
+		rc = sc_segment_find_row(sc_archive_segment_inner(segment), n - before, &place,
+					 err);
 	if (rc == 1)
 		*ret_offset = place.offset;
 	sc_archive_segment_close(segment);
@@ -356,13 +366,16 @@ static int shipped_row(struct sc_archive *archive, uint64_t n, uint64_t *ret_off
 		       uint64_t *ret_rows, struct sc_err *err)
 {
 	struct sc_archive_ends ends = { .rows_after = 0 };
-	int rc = archive->count ? sc_archive_peek(archive, archive->count - 1, &ends, err) : 0;
+	struct sc_log_point start = { .rows = 0 };
+	int rc = archive->count ? sc_archive_peek(archive, archive->count - 1, &ends, err)
+				: sc_archive_start(archive, &start, err);
+	const uint64_t before = archive->count ? ends.rows_after : start.rows;
 
 	if (rc < 0)
 		return rc;
-	rc = tail_row(archive, archive->count, n > ends.rows_after ? n - ends.rows_after : 0,
-		      ret_offset, ret_rows, err);
-	*ret_rows += ends.rows_after;
+	rc = tail_row(archive, archive->count, n > before ? n - before : 0, ret_offset, ret_rows,
+		      err);
+	*ret_rows += before;
 	return rc;
 }
 
@@ -371,70 +384,6 @@ int sc_archive_count_rows(struct sc_archive *archive, uint64_t *ret_rows, struct
 	uint64_t offset;
 
 	return shipped_row(archive, UINT64_MAX, &offset, ret_rows, err);
-}
-
-/* Whether PIECE begins with an anchor, which has the number of earlier rows. */
-static bool read_anchor(struct sc_archive *archive, const struct sc_archive_item *piece,
-			uint64_t *ret_rows)
-{
-	struct sc_archive_blocks *blocks = NULL;
-	struct sc_span exts = { .len = 0 };
-	struct sc_block block;
-	struct sc_err ignored;
-	struct sc_ext ext;
-	const char *data;
-	bool found;
-
-	if (sc_archive_blocks_open(archive, piece, &blocks, &ignored) == 0 &&
-	    sc_archive_blocks_next(blocks, &block, &data, &ignored) == 1)
-		exts = sc_block_exts(&block, data);
-	found = exts.len && sc_ext_next(&exts, &ext) && ext.kind == SC_EXT_ANCHOR;
-	if (found)
-		*ret_rows = ext.anchor.rows;
-	sc_archive_blocks_close(blocks);
-	return found;
-}
-
-/* The start of the last piece from FROM to below END that begins with an anchor, or 0. */
-static uint64_t find_anchor(struct sc_archive *archive, uint64_t from, uint64_t end,
-			    uint64_t *ret_rows)
-{
-	const struct sc_archive_items *ships = &archive->ships;
-	size_t j = sc_archive_at(ships->items, ships->count, end);
-
-	while (j-- > 0 && ships->items[j].first >= from)
-		if (read_anchor(archive, &ships->items[j], ret_rows))
-			return ships->items[j].first;
-	return 0;
-}
-
-int sc_archive_count_before(struct sc_archive *archive, uint64_t offset, uint64_t *ret_rows,
-			    struct sc_err *err)
-{
-	struct sc_archive_ends ends = { .rows_after = 0 };
-	uint64_t sealed_next, anchored, shipped = 0;
-	struct sc_archive_item next;
-	size_t i;
-	int rc = sc_archive_widen(archive, offset - 1, err);
-
-	if (rc < 0)
-		return rc;
-	i = sc_archive_item_of(archive, offset);
-	if ((sc_archive_object_at(archive, offset, &next) && next.first < offset) ||
-	    (i && archive->items[i - 1].folded))
-		return 0;
-	sealed_next = i ? archive->items[i - 1].last + 1 : 0;
-	/* An anchor also counts any lost rows between the segment and its piece. */
-	anchored = find_anchor(archive, sealed_next, offset, &ends.rows_after);
-	if (i && !anchored)
-		rc = sc_archive_peek(archive, i - 1, &ends, err);
-	if (rc == 0)
-		rc = sc_archive_rows_shipped(archive, anchored ? anchored : sealed_next, offset,
-					     &shipped, err);
-	if (rc < 0)
-		return rc;
-	*ret_rows = ends.rows_after + shipped;
-	return 1;
 }
 
 int sc_archive_row_offset(struct sc_archive *archive, uint64_t row, uint64_t *ret_offset,

@@ -332,9 +332,14 @@ int sc_archive_losses_survey(struct sc_archive *archive, enum sc_loss_state stat
 	struct sc_archive_item item;
 	const struct sc_floor *floor = &sc_settings_of(archive->log)->floor;
 	struct sc_log_state log = { .floor = floor->offset, .rows_before = floor->rows };
+	struct sc_offsets start = sc_archive_lost_start(archive);
 	bool more = sc_archive_object_at(archive, 0, &item);
 	int rc = sc_archive_restores(archive) ? 0 : sc_log_state(archive->log, &log, err);
 
+	start.next = MIN(start.next, log.floor);
+	if (rc == 0 && start.first < start.next)
+		rc = sc_losses_record(archive->log, start,
+				      state == SC_LOSS_ACCEPTED ? state : SC_LOSS_UNEXPLAINED, err);
 	while (rc == 0 && more) {
 		struct sc_offsets gap = { item.last + 1, log.floor };
 

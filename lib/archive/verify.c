@@ -391,7 +391,8 @@ static bool is_gap_before_archive(struct sc_archive *archive, uint64_t from)
 
 	return sc_archive_start(archive, &start, &ignored) == 1 &&
 	       sc_holdings_count_below(archive->log, from, &rows, &ignored) == 0 &&
-	       rows == start.rows;
+	       sc_join_is_whole(SC_NO_FACTS, SC_EDGE(from, rows),
+				SC_EDGE(start.offset, start.rows));
 }
 
 static int read_rows(void *arg, uint64_t from, struct sc_run *ret_run, struct sc_err *err)

@@ -12,13 +12,16 @@ struct sc_boundary sc_boundary_find(const struct sc_log_state *log, const struct
 		return (struct sc_boundary){ SC_BOUNDARY_ARCHIVE, MIN(archive->next, log->floor) };
 	if (!archive || !archive->surveyed)
 		return (struct sc_boundary){ SC_BOUNDARY_SURVEY, log->floor };
-	if (offset < archive->first && archive->rows_before == rows)
+	if (offset < archive->first &&
+	    sc_join_is_whole(SC_NO_FACTS, SC_EDGE(offset, rows),
+			     SC_EDGE(archive->first, archive->rows_before)))
 		return (struct sc_boundary){ SC_BOUNDARY_GAP, MIN(archive->first, log->floor) };
 	if (offset < archive->first)
 		return (struct sc_boundary){ SC_BOUNDARY_EXPIRED,
 					     MIN(archive->first, log->first_offset) };
 	/* A gap ends at the floor: the log may have lost files between that and its first row. */
-	if (archive->rows_after != SC_UNCOUNTED && archive->rows_after == log->rows_before)
+	if (sc_join_is_whole(SC_NO_FACTS, SC_EDGE(offset, archive->rows_after),
+			     SC_EDGE(log->floor, log->rows_before)))
 		return (struct sc_boundary){ SC_BOUNDARY_GAP, log->floor };
 	return (struct sc_boundary){ SC_BOUNDARY_LOST, log->first_offset };
 }

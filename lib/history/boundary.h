@@ -5,16 +5,13 @@
  * Units     offsets count rows from 1.
  * Safety    a pure function.
  * Source    man/sc-catchup.1, "A LOG AND ITS ARCHIVE".
- *
- * Every copy of a log counts the rows that were ever appended before its own. Offsets are a gap
- * only if the counts on both sides of them are known and equal; in doubt, their rows are lost.
  */
 #ifndef SC_HISTORY_BOUNDARY_H
 #define SC_HISTORY_BOUNDARY_H
 
+#include "archive/format/join.h"
 #include "log/log.h"
 
-#define SC_UNCOUNTED UINT64_MAX
 /* A log that provides nothing below OFFSET, after an unknown number of rows. */
 #define SC_BOUNDARY_LOG_FROM(offset) \
 	((struct sc_log_state){ \

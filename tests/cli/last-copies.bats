@@ -112,10 +112,14 @@ trim_after_a_backup_restore() { # COMMAND...
 	sc-seal t --archive A --ship
 }
 
-# NEEDSWORK: a reader of the archive alone stops with 65. The trim deletes the block that links the two
-# objects, and check_first_join compares only hashes. Could it compare row counts, as later joins do?
-@test "shipped rows that were trimmed after a restore from a backup can be read through the log" {
+@test "shipped rows that were trimmed after a restore from a backup can be read" {
 	trim_after_a_backup_restore true
+	run -0 --separate-stderr sc-catchup A/t --payload
+	equal "$output" "$(seq 10)"
+	sc-log verify A/t
+	run -0 sc-log restore copy/t --archive A --copy
+	[[ $output == *'stay in the archive only; sc-catchup'* ]]
+	sc-catchup copy/t --payload | cmp - <(seq 10)
 	run -0 --separate-stderr sc-catchup t --payload
 	equal "$output" "$(seq 10)"
 }

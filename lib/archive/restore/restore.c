@@ -93,7 +93,10 @@ static int check_room(struct sc_restore *r, struct sc_err *err)
 static int look(struct sc_restore *r, struct sc_err *err)
 {
 	int rc = sc_restore_list(r, err);
+	const struct sc_offsets lost = sc_archive_lost_start(&r->archive);
 
+	if (rc == 0 && lost.first && !r->o->partial)
+		return sc_restore_hole(r, lost.first, lost.next, err);
 	if (rc == 0 && r->archive.unseen.count && !r->o->partial)
 		return sc_restore_hole(r, r->archive.unseen.items[0].first,
 				       r->archive.unseen.items[0].last + 1, err);
@@ -395,6 +398,10 @@ static int finish(struct sc_restore *r, struct sc_err *err)
 		rc = inherit_damage(r, err);
 	if (rc == 0 && !r->o->copy)
 		rc = sc_archive_fence(archive, err); /* nobody replaced us meanwhile */
+	archive->confirmed_us = sc_wall_us();
+	if (rc == 0 && !r->o->copy &&
+	    archive->ships.count) /* only the log can know of the newest piece */
+		sc_archive_status_save(archive);
 	return rc < 0 ? rc : sc_build_commit(r->build, err);
 }
 
@@ -412,6 +419,23 @@ static void name_archive(const struct sc_restore *r)
 
 	snprintf(report->url, sizeof(report->url), "%s", r->archive.url);
 	snprintf(report->stream_id, sizeof(report->stream_id), "%s", r->archive.stream_id);
+}
+
+/* A log cannot have a journal before its segments. */
+static void mention_earlier_pieces(const struct sc_restore *r)
+{
+	const struct sc_archive_items *ships = &r->archive.ships;
+	const uint64_t floor = r->settings->floor.offset;
+	struct sc_err warning;
+
+	if (!r->archive.warn || r->report->left || !ships->count || ships->items[0].last >= floor)
+		return;
+	sc_err_set(&warning, SC_E_PARTIAL, "restoring",
+		   "the shipped rows before offset %llu stay in the archive only",
+		   (unsigned long long)floor);
+	sc_log_err(r->archive.log, &warning);
+	sc_err_next(&warning, "sc-catchup reads them from there");
+	r->archive.warn(&warning);
 }
 
 static void fill_report(struct sc_restore *r)
@@ -473,9 +497,11 @@ static int run(struct sc_restore *r, struct sc_err *err)
 		rc = stopped(r, err);
 	if (rc == 0)
 		rc = finish(r, err);
-	if (rc == 0)
-		fill_report(r);
-	return rc;
+	if (rc != 0)
+		return rc;
+	fill_report(r);
+	mention_earlier_pieces(r);
+	return 0;
 }
 
 /* Killed just before it said so: there is a log. */

@@ -302,6 +302,8 @@ static int take_archive(struct backup *b, struct sc_log *log, struct sc_err *err
 		rc = sc_archive_sides_sync(archive, false, err);
 	if (rc == 0 && archive) /* a backup has recorded none of its trims as a loss */
 		rc = sc_archive_losses_survey(archive, SC_LOSS_DROPPED, err);
+	if (rc == 0 && archive) /* only the log can know of the newest piece */
+		sc_archive_status_save(archive);
 	sc_archive_close(archive);
 	/* The same command would now find its path taken. A refusal has advice of its own. */
 	if (rc < 0 && !b->in_place && err && !err->cause)

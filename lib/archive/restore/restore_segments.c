@@ -80,21 +80,6 @@ static int download(struct sc_restore *r, struct sc_forecast *ahead,
 	return rc;
 }
 
-/* The rows between segment I, BEHIND which so many were there, and the one above it, which begins
- * with FIRST and BEFORE which so many were: are they in what was shipped? Then the log gave them
- * up before they were sealed, and began above them. 1, 0. */
-static int was_given_up(struct sc_restore *r, size_t i, uint64_t behind, uint64_t first,
-			uint64_t before, struct sc_err *err)
-{
-	uint64_t rows = 0;
-	int rc = 0;
-
-	if (before > behind)
-		rc = sc_archive_rows_shipped(&r->archive, r->archive.items[i].last + 1, first,
-					     &rows, err);
-	return rc < 0 ? rc : before > behind && rows == before - behind;
-}
-
 /* The lowest of those that were taken: where it begins, and what was there before. */
 struct front {
 	size_t at;
@@ -104,12 +89,12 @@ struct front {
 		overlap; /* rows from here on are in segments that were passed over, too; 0: none */
 };
 
-/* Segment I, with INFO, is below FRONT. 1: it is what comes before it; 0: the log begins with
+/* The segment with INFO is below FRONT. 1: it is what comes before it; 0: the log begins with
  * FRONT, and what is below stays in the archive. */
-static int joins(struct sc_restore *r, size_t i, const struct sc_segment_info *info,
+static int joins(struct sc_restore *r, const struct sc_segment_info *info,
 		 const struct front *front, struct sc_err *err)
 {
-	uint64_t behind = info->tie.rows_before + info->rows;
+	uint64_t behind = info->tie.rows_before + info->rows, shipped = 0;
 	int rc;
 
 	if (front->at == r->archive.count)
@@ -119,11 +104,13 @@ static int joins(struct sc_restore *r, size_t i, const struct sc_segment_info *i
 		return sc_hash_same(&info->tie.after, &front->before);
 	if (front->overlap && front->overlap <= info->last + 1)
 		return 0;
-	if (front->first > info->last + 1 &&
-	    sc_archive_past(&r->archive.epoch, info->last + 1) >= front->first)
-		return 0; /* a partial restore had to estimate its counts */
-	rc = was_given_up(r, i, behind, front->first, front->rows, err);
-	if (rc == 1 || (r->o->partial && (rc == 0 || rc == SC_E_DATA || rc == SC_E_NOLOG)))
+	/* Rows that were trimmed before they were sealed are only in pieces. */
+	rc = sc_archive_rows_shipped(&r->archive, info->last + 1, front->first, &shipped, err);
+	if (rc == 0 &&
+	    sc_join_find(sc_archive_facts(&r->archive), SC_EDGE(info->last + 1, behind + shipped),
+			 SC_EDGE(front->first, front->rows)) == SC_JOIN_OFFSET_GAP)
+		return 0;
+	if (r->o->partial && (rc == 0 || rc == SC_E_NOLOG))
 		return 0;
 	return rc < 0 ? rc : sc_restore_hole(r, info->last + 1, front->first, err);
 }
@@ -154,7 +141,7 @@ static int add_segments(struct sc_restore *r, struct sc_forecast *ahead, size_t 
 		}
 		rc = download(r, ahead, item, &info, err);
 		if (rc == 0) {
-			rc = joins(r, i, &info, &front, err);
+			rc = joins(r, &info, &front, err);
 		} else if (r->o->partial && front.at < archive->count &&
 			   (rc == SC_E_DATA || rc == SC_E_NOLOG)) {
 			r->unreadable = item->first;
