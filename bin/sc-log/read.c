@@ -72,7 +72,7 @@ static void mention_archive(struct sc_log *log, uint64_t floor)
 	sc_archive_record_done(&record);
 }
 
-/* A read that starts at the log's first row may have missed trimmed rows that match --since. */
+/* A read that starts at the log's first row omits those that are only archived. */
 static int check_start(const struct read_opts *o, struct sc_log *log, uint64_t from,
 		       struct sc_err *err)
 {
@@ -82,12 +82,7 @@ static int check_start(const struct read_opts *o, struct sc_log *log, uint64_t f
 
 	if (rc < 0 || range->from || o->rows.last || o->archive || from != state.first_offset)
 		return rc;
-	if (range->since_given && state.rows_before && range->since_us < state.first_us)
-		sc_say(SC_WARNING,
-		       "rows before offset %llu were removed and may match --since; use --archive "
-		       "to include archived rows",
-		       (unsigned long long)from);
-	else if (!range->since_given && !o->lines && state.rows_before)
+	if (!range->since_given && !o->lines && state.rows_before)
 		mention_archive(log, state.floor);
 	return 0;
 }

@@ -3,6 +3,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "archive/record.h"
 #include "base/clock.h"
 #include "base/file.h"
 #include "cast/lookup.h"
@@ -127,6 +128,16 @@ static int ask_archive(struct sc_subscriber *sub, uint64_t offset, struct sc_err
 	return sc_subscriber_enter_archive(sub, err);
 }
 
+/* A damaged record does not mean that the log has no archive. */
+static bool has_damaged_record(const struct sc_stream *s)
+{
+	struct sc_archive_record record = { .epoch = 0 };
+	const int rc = sc_archive_record_read(s->log, &record, NULL);
+
+	sc_archive_record_done(&record);
+	return rc == SC_E_DATA;
+}
+
 /* 1: refused. */
 static int resume(struct sc_stream *s, const struct sc_target *target,
 		  const struct sc_log_state *state, struct sc_greeting *g,
@@ -142,6 +153,8 @@ static int resume(struct sc_stream *s, const struct sc_target *target,
 			return 1;
 		return ask_archive(sub, offset, err);
 	}
+	if (!offset && state->rows_before && s->settings.replay_archive && has_damaged_record(s))
+		return refuse(sub, state, 1, true, r);
 	if (lost && sc_stream_has_archive(s))
 		return ask_archive(sub, state->floor, err);
 	if (lost)

@@ -280,7 +280,7 @@ static int enter_archive(struct sc_history *h, const struct sc_log_state *state,
 		h->next = here.next; /* no row that is wanted was there */
 		return 0;
 	}
-	h->seam = state->floor;
+	h->seam = MIN(state->floor, archive_state(h).common_next);
 	/* This also words the refusal of an expired offset. */
 	rc = open_archive_reader(h, err);
 	if (rc == SC_E_DATA && pass_gap(h, err))

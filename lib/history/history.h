@@ -64,10 +64,13 @@ int sc_history_last(struct sc_history *history, uint64_t count, uint64_t *ret_fr
 /*
  * Both for SELECTION. With --last, concurrent appends can make the range longer than requested, but
  * never shorter. Otherwise it waits for the rows of a period that has just ended (log/pending.h).
+ * It warns once if removed rows may match --since or --last.
  * SC_E_DATA: it would begin at the log's first row, and files before that are lost.
  */
 int sc_history_select(struct sc_history *history, const struct sc_selection *selection, bool follow,
 		      uint64_t *ret_from, uint64_t *ret_end, struct sc_err *err);
+/* If FROM is the earliest offset, how many rows were removed before it, or SC_UNCOUNTED. Otherwise 0. */
+int sc_history_count_removed(struct sc_history *history, uint64_t from, uint64_t *ret_rows, struct sc_err *err);
 /* As sc_reader_skip, for both the log and the archive. */
 void sc_history_skip(struct sc_history *history, const struct sc_segment_skip *skip);
 

@@ -4,6 +4,7 @@
 #include <poll.h>
 #include <sys/param.h>
 
+#include "archive/holdings.h"
 #include "base/clock.h"
 #include "log/pending.h"
 #include "log/seal/damage.h"
@@ -117,12 +118,33 @@ int sc_history_range(struct sc_history *h, const struct sc_range *range, bool fo
 	return 0;
 }
 
+/*
+ * Pieces without an anchor or a segment count only their own rows. Subtracts from *N those that the log
+ * counts before them.
+ */
+static int count_from_pieces(struct sc_history *h, uint64_t end, uint64_t *n, struct sc_err *err)
+{
+	struct sc_log_point start;
+	uint64_t archived = 0, all = 0;
+	int rc = sc_archive_start(h->archive, &start, err);
+
+	if (rc == 0)
+		rc = sc_archive_count_rows(h->archive, &archived, err);
+	if (rc == 0)
+		rc = sc_holdings_count_below(h->log, end, &all, err);
+	if (all > archived)
+		*n -= MIN(*n, all - archived);
+	return MIN(rc, 0);
+}
+
 /* The archive's row that has N rows before it, or its first; the end when there is none. */
 static int archived_row(struct sc_history *h, uint64_t n, uint64_t *ret_offset, struct sc_err *err)
 {
 	struct sc_archive_state kept;
 	int rc = sc_history_look(h, &kept, err);
 
+	if (rc == 0 && h->log && kept.shipped && !kept.segments)
+		rc = count_from_pieces(h, kept.last_offset + 1, &n, err);
 	if (rc == 0)
 		rc = sc_archive_row_offset(h->archive, n, ret_offset, err);
 	if (rc == 0 && h->log)
@@ -190,6 +212,69 @@ static void await_pending_rows(struct sc_history *h, const struct sc_range *rang
 	}
 }
 
+int sc_history_count_removed(struct sc_history *h, uint64_t from, uint64_t *ret_rows,
+			     struct sc_err *err)
+{
+	struct sc_log_point start = { .rows = SC_UNCOUNTED };
+	struct sc_log_state state = { .first_offset = 0 };
+	uint64_t first, next;
+	int rc = sc_history_bounds(h, &first, &next, err);
+
+	*ret_rows = 0;
+	if (rc == 0 && h->log)
+		rc = sc_log_state(h->log, &state, err);
+	if (rc < 0 || from > first || first == 1)
+		return rc;
+	if (first == state.first_offset)
+		start.rows = state.rows_before;
+	else if (h->archive)
+		rc = sc_archive_start(h->archive, &start, err);
+	if (rc >= 0)
+		*ret_rows = start.rows;
+	return MIN(rc, 0);
+}
+
+/* Whether ROWS reaches back beyond FROM, into removed rows. The read that follows reports any failure. */
+static bool may_match_removed(struct sc_history *h, const struct sc_selection *rows, uint64_t from)
+{
+	struct sc_log_state state = { .floor = UINT64_MAX };
+	struct sc_err ignored;
+	uint64_t removed, all;
+
+	if (sc_history_count_removed(h, from, &removed, &ignored) < 0 || !removed)
+		return false;
+	if (h->log && sc_log_state(h->log, &state, &ignored) < 0)
+		return false;
+	if (!rows->last) {
+		if (from < state.floor && h->archive)
+			(void)sc_archive_find_row(h->archive, from, &from, &state.first_us,
+						  &ignored);
+		return rows->range.since_us < state.first_us;
+	}
+	all = state.rows_before + state.rows;
+	if (!h->log && sc_archive_count_rows(h->archive, &all, &ignored) < 0)
+		return false;
+	return removed == SC_UNCOUNTED || all - removed < (uint64_t)rows->last;
+}
+
+static void warn_of_removed(struct sc_history *h, const struct sc_selection *rows, uint64_t from)
+{
+	const bool is_relative = rows->last || (rows->range.since_given && !rows->range.from);
+	const bool may_warn = h->settings && h->settings->warn && !h->warned_of_removed;
+	struct sc_err warning;
+
+	if (!is_relative || !may_warn || !may_match_removed(h, rows, from))
+		return;
+	sc_err_set(&warning, SC_E_PARTIAL, "reading",
+		   "rows before offset %llu were removed and may match %s",
+		   (unsigned long long)from, rows->last ? "--last" : "--since");
+	sc_err_on(&warning, h->log ? "log" : "archive", sc_history_name(h));
+	if (h->log && !h->url)
+		sc_err_next(&warning, "use --archive to include archived rows");
+	h->warned_of_removed = true;
+	h->settings->warn(&warning);
+}
+
 int sc_history_select(struct sc_history *h, const struct sc_selection *selection, bool follow,
 		      uint64_t *ret_from, uint64_t *ret_end, struct sc_err *err)
 {
@@ -205,6 +290,8 @@ int sc_history_select(struct sc_history *h, const struct sc_selection *selection
 	}
 	if (rc == 0)
 		rc = sc_history_range(h, &range, follow, ret_from, ret_end, err);
+	if (rc == 0)
+		warn_of_removed(h, selection, *ret_from);
 	if (rc < 0 || !h->log || range.from)
 		return rc;
 	/* Starting at the log's first row must not hide that the files before it are lost. */

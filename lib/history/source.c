@@ -281,32 +281,10 @@ int sc_source_next(struct sc_source *s, struct sc_err *err)
 	return rc;
 }
 
-/* 1 if FROM is the earliest row, and rows before it were removed. */
-static int follows_removed(struct sc_history *history, uint64_t from, struct sc_err *err)
-{
-	struct sc_log *log = sc_history_log(history);
-	struct sc_log_state state = { .first_offset = 0 };
-	struct sc_archive *archive;
-	struct sc_extent extent = { .rows_before = 0 };
-	uint64_t first, next;
-	int rc = sc_history_bounds(history, &first, &next, err);
-
-	if (rc == 0 && log)
-		rc = sc_log_state(log, &state, err);
-	if (rc < 0 || from > first)
-		return rc;
-	if (log && first == state.first_offset)
-		return state.rows_before > 0;
-	rc = sc_history_archive(history, &archive, err);
-	if (rc == 0 && archive)
-		rc = sc_history_survey(archive, 0, &extent, err);
-	return rc < 0 ? rc : !archive || extent.rows_before > 0;
-}
-
 int sc_source_rewind(struct sc_source *s, int64_t since_us, struct sc_err *err)
 {
 	const struct sc_range range = { .since_given = true, .since_us = since_us };
-	uint64_t at = s->from, end;
+	uint64_t at = s->from, end, removed = 0;
 	int rc = sc_history_range(s->history, &range, false, &at, &end, err);
 
 	s->limit = s->from = s->done ? s->end : s->run.first;
@@ -314,8 +292,8 @@ int sc_source_rewind(struct sc_source *s, int64_t since_us, struct sc_err *err)
 	s->done = s->timed = false;
 	s->window = true;
 	if (rc == 0)
-		rc = follows_removed(s->history, at, err);
-	if (rc == 1)
+		rc = sc_history_count_removed(s->history, at, &removed, err);
+	if (removed)
 		warn_unseen(s, "part of the window before the start may have been removed");
 	if (rc >= 0)
 		rc = sc_history_begin(s->history, at, s->limit, err);

@@ -9,6 +9,8 @@ uint64_t sc_survey_rows_end(struct sc_archive_state kept)
 {
 	if (!kept.last_offset) /* a former owner may have assigned the offsets that were skipped */
 		return kept.first_offset;
+	if (kept.common_next <= kept.last_offset)
+		return MAX(kept.common_next, kept.first_offset);
 	return kept.last_offset >= kept.first_offset ? kept.last_offset + 1 : kept.next_offset;
 }
 
@@ -23,6 +25,8 @@ int sc_history_survey(struct sc_archive *archive, uint64_t offset, struct sc_ext
 	sc_archive_state(archive, &kept);
 	if (offset < kept.first_offset)
 		rc = sc_archive_start(archive, &start, err);
+	else if (offset >= kept.common_next && kept.common_next <= kept.last_offset)
+		rc = sc_archive_count_before(archive, kept.common_next, &rows, err);
 	else if (offset >= sc_survey_rows_end(kept) && !kept.lost_tail)
 		rc = sc_archive_count_rows(archive, &rows, err);
 	if (rc < 0)
@@ -91,8 +95,8 @@ bool sc_survey_is_gap(struct sc_archive *archive, struct sc_log *log, uint64_t o
 	at_end = state.rows_before;
 	if (end > state.floor && count_hole(log, offset, end, &earlier, &at_end, &ignored) < 0)
 		return false;
-	return sc_archive_count_before(archive, offset, &archived, &ignored) == 1 &&
-	       archived == at_end;
+	return sc_archive_count_before(archive, offset, &archived, &ignored) >= 0 &&
+	       sc_join_is_whole(SC_NO_FACTS, SC_EDGE(offset, archived), SC_EDGE(end, at_end));
 }
 
 int sc_survey_refuse_lost(const struct sc_archive *archive, const struct sc_log *log, uint64_t next,

@@ -5,7 +5,7 @@
 #include "archive/archive.h"
 #include "history/boundary.h"
 
-/* Without a skip at its end: another copy of the log may have made that, over offsets that have rows. */
+/* Without another copy's rows, or a skip at its end, which that copy may have made over offsets that have rows. */
 uint64_t sc_survey_rows_end(struct sc_archive_state kept);
 /*
  * LOG cannot read the offsets from OFFSET to below END, and ARCHIVE begins after OFFSET or ends before it.
