@@ -1,0 +1,3 @@
+#!/bin/sh
+# Every short sequence of archiving operations, and the deletion of each archived object (absent.py).
+exec python3 -B "$(dirname "$0")/absent.py" "$@"
