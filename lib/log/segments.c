@@ -240,8 +240,14 @@ static bool changes_match_index(const struct sc_log *log, struct sc_kv_txn *txn,
 	return errno == EAGAIN;
 }
 
+static bool is_unchanged(const struct stamp *now, const struct stat *listed)
+{
+	return now->changed_s == listed->st_ctim.tv_sec &&
+	       now->changed_ns == listed->st_ctim.tv_nsec;
+}
+
 /* The stamp is read first, so that a change is either among those of WATCH_FD or after the stamp. */
-static void mark_tidy(struct sc_log *log, int watch_fd)
+static void mark_tidy(struct sc_log *log, const struct stat *listed, int watch_fd)
 {
 	struct sc_kv_txn *txn = NULL;
 	struct sc_state state;
@@ -252,16 +258,16 @@ static void mark_tidy(struct sc_log *log, int watch_fd)
 	if (!is_large || sc_segments_are_tidy(log) || sc_index_begin(log, &txn, &state, NULL) < 0)
 		return;
 	if (read_stamp(log, &state, &now) &&
-	    (watch_fd < 0 || changes_match_index(log, txn, watch_fd)) &&
+	    (listed ? is_unchanged(&now, listed) : changes_match_index(log, txn, watch_fd)) &&
 	    sc_kv_put(txn, SC_T_STATE, TIDY_KEY, sc_span((char *)&now, sizeof(now)), NULL) == 0)
 		(void)sc_index_end(log, &txn, &state, 0, NULL);
 	else
 		sc_index_abort(log, &txn);
 }
 
-void sc_segments_mark_tidy(struct sc_log *log)
+void sc_segments_mark_tidy(struct sc_log *log, const struct stat *listed)
 {
-	mark_tidy(log, -1);
+	mark_tidy(log, listed, -1);
 }
 
 int sc_segments_watch(struct sc_log *log)
@@ -279,6 +285,6 @@ int sc_segments_watch(struct sc_log *log)
 void sc_segments_keep_tidy(struct sc_log *log, int *watch_fd)
 {
 	if (*watch_fd >= 0)
-		mark_tidy(log, *watch_fd);
+		mark_tidy(log, NULL, *watch_fd);
 	sc_close(watch_fd);
 }

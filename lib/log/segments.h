@@ -46,8 +46,9 @@ int sc_segments_total(struct sc_log *log, struct sc_segments_total *ret_total, s
  * or left over. Whoever holds the seal lock marks it so, and any change to either of them ends that.
  */
 bool sc_segments_are_tidy(struct sc_log *log);
-/* A failure only costs the next run a listing. */
-void sc_segments_mark_tidy(struct sc_log *log);
+/* Unless the directory has changed since it was LISTED. A failure only costs the next run a listing. */
+struct stat;
+void sc_segments_mark_tidy(struct sc_log *log, const struct stat *listed);
 /* Before changing a tidy log: a descriptor that collects the names that anyone changes; otherwise -1. */
 int sc_segments_watch(struct sc_log *log);
 /* Marks the log as tidy again if all those names match the index. Closes the descriptor. */

@@ -157,24 +157,29 @@ static int sweep_locked(struct sc_seal *seal, const struct sc_tier_names *names,
 	return rc < 0 ? rc : 0;
 }
 
-/* Marks a large log as tidy if NAMES, which were swept, include all its segments. */
-static void mark_if_complete(struct sc_log *log, const struct sc_tier_names *names)
+/* Marks a swept log as tidy if it has all its segments. The sweep's own list may be out of date. */
+static void mark_if_complete(struct sc_log *log)
 {
+	struct sc_tier_names names = { .items = NULL };
 	struct sc_kv_txn *txn = NULL;
+	struct stat listed;
 	uint64_t missing;
 
-	if (names->count <= SC_SEGMENTS_SHARE || !log->kv || sc_kv_read(log->kv, &txn, NULL) < 0)
+	if (!log->kv || fstatat(log->dir_fd, SC_SEALED_DIR, &listed, 0) < 0 ||
+	    sc_kv_read(log->kv, &txn, NULL) < 0)
 		return;
 	missing = sc_kv_count(txn, SC_T_SEGMENTS);
-	for (size_t i = 0; i < names->count; i++) {
-		const struct sc_sealed segment = { .first = names->items[i].first,
-						   .last = names->items[i].last };
+	(void)sc_tier_list(log, &names, NULL);
+	for (size_t i = 0; i < names.count; i++) {
+		const struct sc_sealed segment = { .first = names.items[i].first,
+						   .last = names.items[i].last };
 
 		missing -= sc_seal_file_known(txn, &segment, NULL) == 1;
 	}
 	sc_kv_abort(&txn);
+	sc_tier_list_done(&names);
 	if (!missing)
-		sc_segments_mark_tidy(log);
+		sc_segments_mark_tidy(log, &listed);
 }
 
 /* It looks without the lock first: most often there is nothing. */
@@ -200,8 +205,8 @@ int sc_seal_sweep(struct sc_seal *seal, struct sc_err *err)
 	if (rc == 0 && seal->log->kv &&
 	    ((lists && names.count != state.segments) || journals.count != state.journals))
 		rc = sweep_locked(seal, &names, &journals, err);
-	if (rc == 0)
-		mark_if_complete(seal->log, &names);
+	if (rc == 0 && names.count > SC_SEGMENTS_SHARE)
+		mark_if_complete(seal->log);
 	sc_tier_list_done(&names);
 	sc_journal_list_done(&journals);
 	return rc;
