@@ -7,8 +7,10 @@
 #include <sys/param.h>
 
 #include "base/file.h"
+#include "log/format/ranges.h"
 #include "log/log_internal.h"
 #include "log/reader.h"
+#include "log/stored.h"
 
 #define ATTEMPTS 16 /* a seal or a trim may remove a listed file */
 
@@ -72,6 +74,37 @@ int sc_hole_correct_floor(struct sc_log *log, uint64_t journal, struct sc_err *e
 	return 1;
 }
 
+/* The archive may still have rows that only reindex has given up, so log.json does not count. */
+static bool is_given_up(const struct sc_log *log, uint64_t first, uint64_t last)
+{
+	struct sc_bytes text = { .max = SC_DAMAGE_RECORD_MAX };
+	struct sc_ranges accepted = { .items = NULL };
+	struct sc_json root;
+	bool found;
+
+	if (sc_stored_read(log->path, SC_DAMAGE_RECORD, NULL, &text, NULL) == SC_STORED_VALID &&
+	    sc_json_scan(sc_bytes_span(&text), &root, NULL) >= 0)
+		(void)sc_ranges_parse(&accepted, &root, "accepted", NULL);
+	found = sc_ranges_reach(&accepted, first) > last;
+	sc_ranges_done(&accepted);
+	sc_bytes_done(&text);
+	return found;
+}
+
+int sc_hole_advise_accepted(const struct sc_log *log, int rc, struct sc_err *err)
+{
+	char earlier[80] = "";
+
+	if (rc != SC_E_DATA || !err || !err->last || !is_given_up(log, err->first, err->last))
+		return rc;
+	if (err->first > 1)
+		snprintf(earlier, sizeof(earlier), "stop before it with --to %" PRIu64 ", or ",
+			 err->first - 1);
+	sc_err_next(err, "this loss was accepted; %scontinue after those rows with --from %" PRIu64,
+		    earlier, err->last + 1);
+	return rc;
+}
+
 int sc_hole_advise(const struct sc_log *log, int rc, struct sc_err *err)
 {
 	if (rc == SC_E_DATA)
@@ -89,7 +122,7 @@ int sc_hole_advise_repair(const struct sc_log *log, int rc, struct sc_err *err)
 			    "repair it from the archive: sc-seal %s --scrub 0; or continue after "
 			    "those rows with --from %" PRIu64,
 			    SC_WORD(log->path), err->last + 1);
-	return rc;
+	return sc_hole_advise_accepted(log, rc, err);
 }
 
 int sc_hole_error(const struct sc_log *log, uint64_t first, uint64_t next, struct sc_err *err)
@@ -172,7 +205,7 @@ int sc_hole_explain(struct sc_log *log, uint64_t from, int rc, struct sc_err *er
 		    SC_E_DATA &&
 	    why.first)
 		sc_err_range(err, why.first, why.last);
-	return rc;
+	return sc_hole_advise_accepted(log, rc, err);
 }
 
 bool sc_hole_spares_segment(struct sc_log *log, const struct sc_state *state, uint64_t first,
@@ -190,8 +223,12 @@ bool sc_hole_spares_journal(struct sc_log *log, const struct sc_state *state, ui
 {
 	struct sc_state found = { .next = name };
 
-	return sc_walk_end(log, name, state->journal, &found, NULL, NULL) == 0 &&
-	       sc_hole_spares_segment(log, state, name, MAX(found.next - 1, name));
+	if (sc_walk_end(log, name, state->journal, &found, NULL, NULL) < 0)
+		return false;
+	/* A damaged last commit looks like the journal's end, so the next row counts too. */
+	if (found.next <= state->last)
+		found.next++;
+	return sc_hole_spares_segment(log, state, name, MAX(found.next - 1, name));
 }
 
 uint64_t sc_hole_end(struct sc_log *log, uint64_t offset)

@@ -19,11 +19,18 @@
 
 #include "log/log.h"
 
+/* See log/seal/damage.h. */
+#define SC_DAMAGE_RECORD "damage.json"
+#define SC_DAMAGE_RECORD_MAX (64U << 20)
+
 /*
  * After a read at OFFSET failed with SC_E_DATA: the first offset after the rows that cannot be read
  * there (a missing or unreadable file, a damaged frame or block), or 0 if the cause is another.
  */
 uint64_t sc_hole_end(struct sc_log *log, uint64_t offset);
+
+/* Replaces the advice in ERR if it names rows whose loss sc-seal has accepted. Returns RC. */
+int sc_hole_advise_accepted(const struct sc_log *log, int rc, struct sc_err *err);
 
 struct sc_hole {
 	uint64_t first, next;

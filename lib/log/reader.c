@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "log/hole.h"
 #include "log/log_internal.h"
 
 /* Includes the header of a full block, which would otherwise be read twice. */
@@ -378,7 +379,7 @@ static int pass_damage(struct sc_reader *reader, struct sc_err *err)
 	rc = sc_walk_damage(reader->log, reader->journal, at, reader->offset - 1, err);
 	if (rc == SC_E_DATA)
 		sc_err_range(err, first, next - 1);
-	return rc;
+	return sc_hole_advise_accepted(reader->log, rc, err);
 }
 
 /* reader->rest becomes the next block's or frame's. 1, or 0: what is open is read to its end. */

@@ -15,6 +15,7 @@
 #include "log/log_internal.h"
 
 #define SETTINGS_SPARE ".spare." SC_LOG_SETTINGS
+#define OUTAGES_FILE "outages.jsonl"
 #define GROWTH_BYTES 1024
 #define UNASSIGNED_BYTES (8U << 10)
 
@@ -50,6 +51,9 @@ void sc_reserve_fill(const struct sc_log *log)
 	allocate(log, SETTINGS_SPARE, (size_t)st.st_size + GROWTH_BYTES);
 	for (size_t i = 0; i < SC_COUNT(unassigned); i++)
 		allocate(log, unassigned[i], UNASSIGNED_BYTES);
+	/* Dropped rows are appended to it, and it can outgrow the spares. */
+	if (fstatat(log->dir_fd, OUTAGES_FILE, &st, 0) == 0)
+		allocate(log, OUTAGES_FILE, (size_t)st.st_size + GROWTH_BYTES);
 }
 
 /* Gives SPARE the blocks for BYTES, if the reserve has them. */

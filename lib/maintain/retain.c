@@ -1,6 +1,8 @@
 /* retain.c: the limits of a round, and the local segments that they remove. */
 #include <inttypes.h>
 #include <stdlib.h>
+#include <sys/param.h>
+#include <unistd.h>
 
 #include "archive/restore/restore.h"
 #include "base/sys.h"
@@ -360,4 +362,79 @@ int sc_round_retain(struct sc_round *r, struct sc_err *err)
 	r->held_count = count - p.count;
 	free(l->items);
 	return rc;
+}
+
+static int remove_journal(void *arg, uint64_t next, struct sc_err *err)
+{
+	struct plan *p = arg;
+
+	shorten(p, next);
+	return p->count ? sc_log_trim(p->round->target->log, next, err) : 0;
+}
+
+/* Ships the oldest JOURNAL of a log without segments, and deletes it if it is beyond the limits. */
+static bool evict_journal(struct sc_round *r, const struct sc_sealed *journal,
+			  const struct sc_log_state *state)
+{
+	struct sc_sealed items[] = {
+		*journal,
+		{ .last = state->last_offset,
+		  .last_us = r->now_us,
+		  .rows = state->rows - MIN(journal->rows, state->rows),
+		  .file_bytes = state->bytes - MIN(journal->bytes, state->bytes) },
+	};
+	struct plan p = { .round = r,
+			  .list = { .items = items, .count = SC_COUNT(items) },
+			  .count = 1 };
+	struct sc_err ignored; /* the round uses the archive again, and reports its errors */
+
+	if (!sc_keep_drop(&r->keep, items, SC_COUNT(items), r->now_us) ||
+	    sc_round_archive(r, &ignored) < 0 || !r->shipped)
+		return false;
+	p.removal = (struct sc_removal){ .copy = SC_COPY_TRIMMED,
+					 .log = r->target->log,
+					 .archive = r->target->archive,
+					 .first = MAX(journal->first, state->floor),
+					 .next = journal->next,
+					 .limits = &r->limits,
+					 .due = find_due,
+					 .remove = remove_journal,
+					 .arg = &p };
+	if (p.removal.first >= journal->next || carry_out(r, &p, &ignored) < 0 || !p.count)
+		return false;
+	sc_round_note(r, (struct sc_round_step){
+				 .act = SC_SEAL_REMOVED, .segment = *journal, .why = "size" });
+	return true;
+}
+
+/* Tables and the other replicas get rows only from segments. */
+static bool may_stay_unsealed(const struct sc_log *log)
+{
+	char tables[PATH_MAX];
+
+	sc_log_file(log, tables, SC_TABLES_RECORD);
+	return !sc_log_store(log) && access(tables, F_OK) < 0;
+}
+
+bool sc_round_make_room(struct sc_round *r, struct sc_err *full)
+{
+	struct sc_log *log = r->target->log;
+	struct sc_archive_status status;
+	struct sc_log_state state;
+	struct sc_sealed journal;
+	struct sc_err ignored;
+
+	if (sc_log_state(log, &state, &ignored) < 0 || state.segments ||
+	    sc_seal_oldest_journal(r->target->seal, &journal, &ignored) != 1 ||
+	    sc_archive_status(log, &status, &ignored) < 0)
+		return false;
+	if (r->o->ship_given && may_stay_unsealed(log) && evict_journal(r, &journal, &state))
+		return true;
+	sc_err_next(full, "free some disk space and retry; or %s: sc-log trim %s --before %" PRIu64,
+		    status.has_archive || r->o->archive
+			    ? "once sc-seal --archive --ship has copied the oldest rows, delete "
+			      "them here, which loses none"
+			    : "delete the only copy of the oldest rows",
+		    SC_WORD(r->target->path), journal.next);
+	return false;
 }

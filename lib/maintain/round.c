@@ -104,6 +104,15 @@ static uint64_t target_of(const struct sc_round *r)
 	return r->o->target ? r->o->target : SC_SEAL_TARGET;
 }
 
+/* Recorded damage extends to the end of a journal, but the rows in this segment were intact. */
+static int note_sealed(struct sc_damage *damage, const struct sc_sealed *s)
+{
+	int rc = sc_ranges_remove(&damage->found[SC_RETAIN_LOCAL], s->first, s->last + 1, NULL);
+
+	return rc < 0 ? rc
+		      : sc_damage_note_intact(damage, SC_RETAIN_LOCAL, s->first, s->last + 1, NULL);
+}
+
 static void on_step(void *arg, const struct sc_seal_step *step)
 {
 	struct sc_round *r = arg;
@@ -113,11 +122,8 @@ static void on_step(void *arg, const struct sc_seal_step *step)
 		why = step->segment->bytes >= target_of(r) / 2 ? "size"
 		      : r->force                               ? "force"
 							       : "age";
-	/* Accepted damage extends to the end of a journal, but the rows in this segment were intact. */
 	if (step->act == SC_SEAL_SEALED)
-		r->short_of_memory |= sc_damage_note_intact(&r->target->damage, SC_RETAIN_LOCAL,
-							    step->segment->first,
-							    step->segment->last + 1, NULL) < 0;
+		r->short_of_memory |= note_sealed(&r->target->damage, step->segment) < 0;
 	sc_round_note(r, (struct sc_round_step){ .act = (int)step->act,
 						 .segment = *step->segment,
 						 .from = step->from,
@@ -191,13 +197,44 @@ static int run_healing(struct sc_round *r,
 	}
 }
 
+/* A journal that the archive could not repair must not leave the later rows without a copy. */
+static int seal_past_damage(struct sc_round *r, struct sc_err *err)
+{
+	const struct sc_round_target *t = r->target;
+	struct sc_seal_options options = seal_options(r);
+	struct sc_log_state state;
+	int rc;
+
+	if (!r->unrepaired.code || !t->archive || sc_round_stopped(r))
+		return 0;
+	rc = sc_log_state(t->log, &state, err);
+	if (rc < 0 || !sc_ranges_find(&t->damage.found[SC_RETAIN_LOCAL], state.sealed_next) ||
+	    sc_hole_end(t->log, state.last_offset))
+		return rc;
+	options.force = options.passes_damage = true;
+	rc = sc_seal_run(t->seal, &options, err);
+	return rc == SC_E_DATA ? 0 : rc; /* the end of the round reports it */
+}
+
 int sc_round_seal(struct sc_round *r, struct sc_err *err)
 {
 	int rc;
 
 	r->unsealed = true;
 	rc = run_healing(r, sc_seal_run, err);
+	if (rc == 0)
+		rc = seal_past_damage(r, err);
 	r->unsealed = false;
+	return rc;
+}
+
+static int seal_making_room(struct sc_round *r, struct sc_err *err)
+{
+	int rc;
+
+	do
+		rc = sc_round_seal(r, err);
+	while (rc < 0 && sc_log_no_space(err) && sc_round_make_room(r, err));
 	return rc;
 }
 
@@ -208,12 +245,13 @@ static void read_clock(struct sc_round *r)
 	r->now_us = r->clock.clock_us;
 }
 
-/* A watcher warns only when rows begin to be withheld. */
+/* Warns once for each wait. */
 static void report_clock(struct sc_round *r)
 {
+	const bool is_new = !r->clock.withholds || r->clock.since_us == r->clock.clock_us;
 	struct sc_err warning;
 
-	if (r->withheld && !(r->o->watch && r->clock.withholds) && r->o->store.warn) {
+	if (r->withheld && (is_new || r->o->dry_run) && r->o->store.warn) {
 		sc_jump_describe(r->target->log, &r->clock, &warning);
 		r->o->store.warn(&warning);
 	}
@@ -299,7 +337,7 @@ static int run_steps(struct sc_round *r, struct sc_err *err)
 	if (!r->local) /* the waiting round has a list of the segments */
 		rc = sc_round_keep_first(r, rc, run_healing(r, sc_seal_compact, &now), err, &now);
 	r->hooks->phase(r, "seal");
-	rc = sc_round_keep_first(r, rc, sc_round_seal(r, &now), err, &now);
+	rc = sc_round_keep_first(r, rc, seal_making_room(r, &now), err, &now);
 	sc_segments_keep_tidy(r->target->log, &watch_fd);
 	r->hooks->phase(r, NULL);
 	rc = sc_round_keep_first(r, rc, sc_round_find_due(r, &now), err, &now);

@@ -41,6 +41,8 @@ int sc_round_read_limits(struct sc_round *r, struct sc_err *err);
 /* Sets due_first and due_next: the archive step needs to know what retention will remove after it. */
 int sc_round_find_due(struct sc_round *r, struct sc_err *err);
 int sc_round_retain(struct sc_round *r, struct sc_err *err);
+/* Sealing has failed with FULL. True if a journal was deleted; otherwise FULL may get further advice. */
+bool sc_round_make_room(struct sc_round *r, struct sc_err *full);
 
 /* heal.c */
 /* With --scrub 0, before the log is opened: recreates the files without which it does not open. */

@@ -124,6 +124,17 @@ outdate() { # COMMAND that copies t to old/t
 	sc-log check t
 }
 
+@test "after a weekend switched off, sc-seal warns once" {
+	job=(sc-seal t --archive A --keep-local 1d --keep-archive 2d)
+	three
+	export SC_BOOT_ID=monday
+	run -0 after $((3 * DAY)) 0 "${job[@]}"
+	[[ $output == *'or the machine was off'* ]]
+	run -0 after $((3 * DAY + 300)) 300 "${job[@]}"
+	equal "$output" ''
+	has_rows t 3000
+}
+
 @test "correcting the clock ends the wait, and nothing is lost" {
 	seq 1000 | sc-log append -q --create t
 	run -0 after $((365 * DAY)) 0 sc-seal t --force --keep-local 7d

@@ -246,3 +246,87 @@ spares_intact_rows() {
 		sc-log check gap
 	done
 }
+
+# The rows 2001 to 3000 are damaged before they are shipped. The file "intact" has them.
+damage_unshipped() {
+	commit 1001
+	sc-seal t -A A --ship
+	commit 2001
+	cp "$journal" intact
+	flip "$journal" "$(byte_of 2500)"
+}
+
+@test "rows after a damaged commit are archived, and its journal can still be put back" {
+	damage_unshipped
+	for first in 3001 4001; do
+		commit "$first"
+		run -65 --separate-stderr sc-seal t -A A --ship --force --json
+		reported '.first == 2001 and .last == 3000'
+		sc-catchup A/t --from 3001 --payload | cmp - <(seq 3001 $((first + 999)))
+	done
+	fails_check damage
+	run -65 sc-catchup t
+	run -65 sc-catchup A/t
+	cp intact "$journal"
+	sc-seal t -A A --ship
+	whole 5000
+	[[ ! -e $journal ]]
+}
+
+@test "routine runs ship past a journal's damaged last commit, and keep that file" {
+	damage_unshipped
+	run -65 sc-seal t -A A --ship --scrub none
+	run -65 sc-seal t -A A --ship --scrub none
+	for first in 3001 4001; do
+		commit "$first"
+		SC_BOOT_ID=$first run -65 sc-seal t -A A --ship --scrub none
+	done
+	sc-catchup A/t --from 3001 --payload | cmp - <(seq 3001 5000)
+	[[ -e $journal ]]
+}
+
+@test "readers say that a loss was accepted, and how to read around it" {
+	damage_unshipped
+	commit 3001
+	run -65 sc-seal t -A A --ship --force
+	sc-seal t -A A --ship --accept-loss
+	for reader in sc-catchup 'sc-log read' 'sc-log verify'; do
+		run -65 --separate-stderr $reader t --json
+		reported '.next | test("^this loss was accepted.*--to 2000.*--from 3001")'
+	done
+	sc-catchup t --to 2000 --payload | cmp - <(seq 2000)
+	sc-catchup t --from 3001 --payload | cmp - <(seq 3001 4000)
+	sc-log check t
+	add 4001 4002 --keep-rows 1
+	sc-seal t
+	[[ ! -e $journal ]]
+}
+
+@test "a damaged last commit is no torn write, even without index.state" {
+	shipped
+	flip "$journal" "$(byte_of 3500)"
+	rm t/index.state
+	continues
+}
+
+@test "a segment is repaired from the files that it was made of" {
+	commit 1001
+	cp "$journal" intact
+	sc-seal t --force
+	cp intact "$journal"
+	flip "$(segment t 1001)"
+	sc-seal t --scrub 0
+	whole 2000
+
+	rm -r t
+	for first in 1 1001; do
+		seq "$first" $((first + 999)) | sc-log append -q --create t
+		sc-seal t --force
+	done
+	cp -a t/sealed inputs
+	sc-seal t --compact
+	flip "$(segment t 1)"
+	cp inputs/* t/sealed
+	sc-seal t --scrub 0
+	has_rows t 2000
+}

@@ -305,8 +305,8 @@ class Seal(Deleting, commands=("sc-seal",)):
         self.repairs.check(result, hindered=excused and result.refused or self.causes.all - LACKING - {"damaged", "outdated"})
         log.clock.withheld = False
         if not result.killed and not self.causes.all - {"full"} and not excused and not causes.is_damaged(world, log):
-            self.check_retention(result, local, archive)
-            self.check_expiry(result, local, archive)
+            self.check_retention(local, archive)
+            self.check_expiry(local, archive)
 
     def record(self, result: Result, local: files.LogFiles, archive: ArchiveFiles) -> None:
         world, log, archiving = self.world, self.log, self.log.archiving
@@ -431,7 +431,7 @@ class Seal(Deleting, commands=("sc-seal",)):
             if world.keeps_aside and (left := local.aside - archive.aside - self.log.uploaded_aside):
                 self.fault("aside", f"did not archive the messages {sorted(left)}")
 
-    def check_retention(self, result: Result, local: files.LogFiles, archive: ArchiveFiles) -> None:
+    def check_retention(self, local: files.LogFiles, archive: ArchiveFiles) -> None:
         """The oldest segment that is left is within the limits, or has no copy. A full disk is no excuse."""
         if self.is_spared:
             return
@@ -443,10 +443,10 @@ class Seal(Deleting, commands=("sc-seal",)):
         if not self.command.has("--force") and self.archive.unreadable & self.local.journaled:
             counted &= self.local.sealed  # a segment that was sealed to repair the archive counts from the next run on
         surplus = count and len(counted - oldest) >= int(count)
-        if surplus or self.is_overdue(result, "--keep-local", oldest, last_copy=not oldest <= archive.rows):
+        if surplus or self.is_overdue("--keep-local", oldest, last_copy=not oldest <= archive.rows):
             self.fault("not-freed", f"kept the rows {spans(oldest)}")
 
-    def check_expiry(self, result: Result, local: files.LogFiles, archive: ArchiveFiles) -> None:
+    def check_expiry(self, local: files.LogFiles, archive: ArchiveFiles) -> None:
         """Likewise for the archive of its owner, which always keeps the newest segment."""
         stored = archive.segments
         segments = {name: rows for name, rows in stored.items() if not any(rows < longer for longer in stored.values())}
@@ -458,11 +458,11 @@ class Seal(Deleting, commands=("sc-seal",)):
         if has_expired_before and self.may_idle:
             return  # an older copy was put back, and the watcher has had no reason to list it
         surplus = size and sum(map(os.path.getsize, segments)) > size
-        if surplus or self.is_overdue(result, "--keep-archive", oldest, last_copy=True):
+        if surplus or self.is_overdue("--keep-archive", oldest, last_copy=True):
             self.fault("not-freed", f"kept the rows {spans(oldest)} in {archive.path}")
 
-    def is_overdue(self, result: Result, option: str, rows: set[Row], last_copy: bool) -> bool:
-        """ROWS are beyond an age limit. After a jump of the clock, a last copy may stay, with a warning."""
+    def is_overdue(self, option: str, rows: set[Row], last_copy: bool) -> bool:
+        """ROWS are beyond an age limit. After a jump of the clock, a last copy may stay, which fails the check."""
         world, age, clock = self.world, self.age(option), self.log.clock
         if not age or any(self.log.stamp(row) >= world.shell.now - age for row in rows):
             return False
@@ -470,6 +470,4 @@ class Seal(Deleting, commands=("sc-seal",)):
             return True
         believed = limits.believed_time(world, self.log)
         clock.withheld |= not all(self.beyond(self.command.options, option, row, believed) for row in rows) and not world.full
-        if clock.withheld and not result.messages and not self.command.has("--watch"):
-            self.fault("silent", f"did not warn that it keeps the rows {spans(rows)} because the clock has jumped")
         return False

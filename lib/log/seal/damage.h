@@ -16,10 +16,7 @@
 #define SC_LOG_SEAL_DAMAGE_H
 
 #include "log/format/ranges.h"
-#include "log/log.h"
-
-#define SC_DAMAGE_RECORD "damage.json"
-#define SC_DAMAGE_RECORD_MAX (64U << 20)
+#include "log/hole.h"
 
 struct sc_damage {
 	struct sc_ranges found[SC_RETAIN_TIERS];  /* offsets of files to verify, hints included */

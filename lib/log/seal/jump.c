@@ -56,13 +56,13 @@ struct sc_jump sc_jump_clocks(void)
 				 .clock_us = sc_wall_us() };
 }
 
-/* The uptime shows that the day after a jump is not over, and the clock is over a day past its end. */
+/* The uptime shows that the day after a jump is not over, and the clock has run ahead of it. */
 static bool has_jumped_again(const struct sc_jump *previous, int64_t passed_us, int64_t clock_us)
 {
 	const int64_t end_us = previous->since_us + DAY_US;
 
 	return previous->since_us && previous->clock_us + passed_us < end_us &&
-	       clock_us > end_us + DAY_US;
+	       clock_us > previous->clock_us + passed_us + HOUR_US;
 }
 
 struct sc_jump sc_jump_follow(const struct sc_jump *previous, struct sc_jump now)
@@ -163,9 +163,9 @@ void sc_jump_describe(const struct sc_log *log, const struct sc_jump *jump,
 			   until);
 	else
 		sc_err_set(ret_warning, SC_E_PARTIAL, "delaying expiry in",
-			   "the clock has jumped: sc-seal read %.19sZ where it expected about "
-			   "%.19sZ, so "
-			   "rows without another copy are kept until %.19sZ",
+			   "the clock has jumped, or the machine was off or paused: sc-seal read "
+			   "%.19sZ where it expected about %.19sZ, so rows without another copy "
+			   "are kept until %.19sZ",
 			   clock, trusted, until);
 	sc_log_err(log, ret_warning);
 	sc_err_next(ret_warning, "if the clock is wrong, set it before then, and run sc-seal");

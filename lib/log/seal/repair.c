@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "base/file.h"
+#include "log/hole.h"
 #include "log/seal/seal_internal.h"
 
 #define CHUNK_BYTES (1U << 20)
@@ -245,7 +246,20 @@ static int replace_empty(struct sc_log *log, struct sc_err *err)
 	return rc < 0 ? rc : 1;
 }
 
-/* Their rows are in segments, or were given up. */
+/* Whether rows from FIRST to below NEXT are lost, and were not given up. 1, 0. */
+static int has_open_loss(struct sc_log *log, uint64_t first, uint64_t next, struct sc_err *err)
+{
+	struct sc_hole *holes = NULL;
+	size_t count = 0;
+	int rc = sc_hole_list(log, &holes, &count, err);
+
+	for (size_t i = 0; rc == 0 && i < count; i++)
+		rc = !holes[i].accepted && holes[i].first < next && holes[i].next > first;
+	free(holes);
+	return rc;
+}
+
+/* Their intact rows are in segments. The files stay unless all others were given up. */
 static int remove_journals(struct sc_seal *seal, uint64_t first, uint64_t next, struct sc_err *err)
 {
 	struct sc_names names = { NULL, 0 };
@@ -256,6 +270,8 @@ static int remove_journals(struct sc_seal *seal, uint64_t first, uint64_t next, 
 	if (rc < 0)
 		return rc;
 	rc = sc_seal_end(seal, &txn, &state, sc_seal_forget_journals(txn, &state, next, err), err);
+	if (rc == 0)
+		rc = has_open_loss(seal->log, first, next, err);
 	if (rc == 0)
 		rc = sc_journal_list(seal->log, &names, NULL, err);
 	for (size_t i = 0; rc == 0 && i < names.count && names.items[i] < next; i++)

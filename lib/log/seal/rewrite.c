@@ -34,7 +34,7 @@ struct rewrite {
 	struct sc_log_point at;
 	bool has_rows, has_bytes;
 	bool has_end_bytes; /* the count at the end includes the bytes of the range */
-	bool gives_up;      /* reindex has accepted a loss in these journals */
+	bool gives_up;      /* lost rows of these journals become a hole */
 	uint64_t
 		cut_rows; /* the count before the last such loss, plus 1; 0 if there was none yet */
 	bool stopped;
@@ -480,7 +480,41 @@ static int pass_lost(struct rewrite *w, uint64_t resume, uint64_t stop)
 	return rc;
 }
 
-/* The rows from w->at to below STOP, from the source. */
+struct salvage {
+	struct rewrite *w;
+	uint64_t stop;
+	bool has_added;
+	int rc;
+};
+
+static bool add_leftover(void *arg, struct sc_run *run)
+{
+	struct salvage *s = arg;
+
+	if (s->rc < 0 || s->w->stopped || run->first >= s->stop)
+		return false;
+	sc_run_truncate(run, s->stop);
+	s->rc = add_run(s->w, run);
+	s->has_added = true;
+	return s->w->at.offset == run->last + 1;
+}
+
+/* 1 if leftover files had some of the rows from w->at to below STOP; 0. */
+static int copy_leftovers(struct rewrite *w, uint64_t stop)
+{
+	struct salvage s = { .w = w, .stop = stop };
+	const struct sc_leftover_sink sink = { &w->at.offset, add_leftover, &s };
+	int rc;
+
+	if (w->range->kind == SC_REWRITE_JOURNALS || w->at.rows >= w->range->end.rows)
+		return 0;
+	rc = sc_leftover_read(w->log, &sink, w->err);
+	if (rc == 0)
+		rc = s.rc;
+	return rc < 0 ? rc : s.has_added;
+}
+
+/* The rows from w->at to below STOP, from the source, or else from leftover files. */
 static int copy_source(struct rewrite *w, uint64_t stop)
 {
 	const struct sc_repair_source *source = w->range->source;
@@ -491,9 +525,14 @@ static int copy_source(struct rewrite *w, uint64_t stop)
 	w->filled_first = w->filled_first ? w->filled_first : w->at.offset;
 	w->filled_last = stop - 1;
 	while (rc == 0 && !w->stopped && w->at.offset < stop) {
+		int salvaged;
+
 		sc_err_clear(&why);
 		rc = source ? source->read(source->arg, w->at.offset, &run, &why) : 0;
-		if ((rc == 1 && run.first >= stop) || (rc < 0 && why.first >= stop)) {
+		salvaged = rc == 1 && run.first < stop ? 0 : copy_leftovers(w, stop);
+		if (salvaged) {
+			rc = MIN(salvaged, 0);
+		} else if ((rc == 1 && run.first >= stop) || (rc < 0 && why.first >= stop)) {
 			w->at.offset = stop;
 			rc = 0;
 		} else if (rc == 1) {
@@ -579,7 +618,7 @@ static int begin(struct rewrite *w)
 		w->at.bytes = previous.bytes_before + previous.bytes;
 	}
 	w->gives_up = w->range->kind == SC_REWRITE_JOURNALS && !w->range->is_strict &&
-		      (w->range->resumes ||
+		      (w->range->resumes || w->o->passes_damage ||
 		       sc_hole_overlaps(w->log, w->at.rows, w->range->end.rows));
 	w->has_rows = true;
 	/* A trim into lost rows has estimated the floor's bytes. */

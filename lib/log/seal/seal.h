@@ -47,6 +47,7 @@ struct sc_seal_options {
 	int64_t age_us;
 	int64_t now_us;           /* 0 = the clock's */
 	bool force;               /* seal all, whatever size and age */
+	bool passes_damage;       /* unreadable rows become a hole, though their loss is not accepted */
 	bool every;               /* compact: every run of undersized segments, also where little is won */
 	int level;                /* of zstd; 0 = dense, or fast while sealing is behind */
 	void *arg;                /* of the callbacks; each may be NULL */
@@ -64,8 +65,10 @@ void sc_seal_report(const struct sc_seal *seal, struct sc_seal_report *ret_repor
 
 /* Finished journals, whole ones, into segments of about the target; a rest of less than half of it
  * waits for age or force. SC_E_DATA: the rows before a damaged journal are sealed, and the others wait
- * for sc_repair_file or reindex. */
+ * for sc_repair_file, reindex or `passes_damage`. */
 int sc_seal_run(struct sc_seal *seal, const struct sc_seal_options *options, struct sc_err *err);
+/* 1 and the oldest finished journal, as an uncompressed segment; 0: there is none. */
+int sc_seal_oldest_journal(struct sc_seal *seal, struct sc_sealed *ret_journal, struct sc_err *err);
 /* Runs of neighbours with less than half of the target each into segments of at most the target.
  * SC_E_DATA names a damaged segment, after all others were compacted. */
 int sc_seal_compact(struct sc_seal *seal, const struct sc_seal_options *options,

@@ -54,6 +54,15 @@ struct sc_rewrite {
 int sc_rewrite(struct sc_seal *seal, const struct sc_rewrite *range, const struct sc_seal_options *o,
 	       struct sc_err *err);
 
+/* leftover.c */
+struct sc_leftover_sink {
+	const uint64_t *from; /* the next offset that is wanted, which `add` advances */
+	bool (*add)(void *arg, struct sc_run *run); /* false: no more of this file */
+	void *arg;
+};
+/* Passes on the consecutive intact rows that any file in the log's directories has. There may be none. */
+int sc_leftover_read(struct sc_log *log, const struct sc_leftover_sink *sink, struct sc_err *err);
+
 /* repair.c */
 /* Seals the journals up to DAMAGED, and those after it up to an intact anchor. 1; 0: stop here. */
 int sc_repair_journals(struct sc_seal *seal, uint64_t damaged, const struct sc_repair_source *source,

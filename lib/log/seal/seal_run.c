@@ -345,6 +345,19 @@ static int foresee(struct sc_seal *seal, const struct plan *p, const struct jour
 	return 0;
 }
 
+int sc_seal_oldest_journal(struct sc_seal *seal, struct sc_sealed *ret_journal, struct sc_err *err)
+{
+	struct plan p = { .items = NULL };
+	int rc = plan_make(seal->log, &p, 0, err);
+
+	if (rc == 0 && p.count && (rc = foresee(seal, &p, p.items, 1, ret_journal, err)) == 0) {
+		ret_journal->file_bytes = ret_journal->bytes;
+		rc = 1;
+	}
+	plan_done(&p);
+	return rc;
+}
+
 /* 1; 0: stop here. */
 static int seal_group(struct sc_seal *seal, const struct sc_seal_options *o, const struct plan *p,
 		      size_t at, size_t count, uint64_t done, uint64_t total, uint64_t *ret_damaged,

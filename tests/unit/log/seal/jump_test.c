@@ -60,6 +60,15 @@ TEST(a_jump_on_top_of_another_restarts_the_wait)
 	CHECK_INT(run_at(1, DAY + MINUTE, 501 * DAY), 501 * DAY);
 }
 
+TEST(a_small_second_jump_does_not_end_the_wait)
+{
+	begin();
+	run_at(1, 0, 100 * DAY);
+	last.withholds = 1;
+	CHECK_INT(run_at(1, MINUTE, 101 * DAY + MINUTE), MINUTE);
+	CHECK_INT(run_at(1, DAY + MINUTE, 102 * DAY + MINUTE), 102 * DAY + MINUTE);
+}
+
 TEST(a_machine_that_is_paused_between_rare_runs_lags_by_one_run)
 {
 	begin();
