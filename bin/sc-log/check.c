@@ -1,10 +1,22 @@
 /* sc-log check: one line and an exit status, in the form of a Nagios plugin. */
+#include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
+#include <signal.h>
 #include <stdlib.h>
+#include <sys/file.h>
+#include <unistd.h>
 
 #include "archive/losses.h"
+#include "base/clock.h"
+#include "base/file.h"
 #include "health/health.h"
+#include "log/seal/unsealed.h"
 #include "sc-log.h"
+
+#define LEVELS_WAIT_S 20
+#define PLAIN_WAIT_S \
+	240 /* outlasts the rebuild of a large index, and ends before the next cron job */
 
 enum { CHECK_OK, CHECK_WARNING, CHECK_CRITICAL, CHECK_UNKNOWN };
 
@@ -49,20 +61,50 @@ const struct sc_opt check_options[] = {
 	{ .name = NULL },
 };
 
+static void interrupt(int signal)
+{
+	(void)signal;
+}
+
+/* Opening a log waits for the commit in progress, which a suspended writer never ends. */
+static int await_writer(const char *path, unsigned limit_s, struct sc_err *err)
+{
+	int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	bool is_stuck;
+
+	if (fd < 0)
+		return 0;
+	sigaction(SIGALRM, &(struct sigaction){ .sa_handler = interrupt }, NULL);
+	alarm(limit_s);
+	is_stuck = flock(fd, LOCK_SH) < 0 && errno == EINTR;
+	alarm(0);
+	sc_close(&fd);
+	if (!is_stuck)
+		return 0;
+	sc_err_set(err, SC_E_BUSY, "cannot check", "a writer has held its lock for %us", limit_s);
+	sc_err_on(err, "log", path);
+	return sc_err_next(
+		err, "find it with lslocks; if it is suspended, continue it with fg or kill -CONT");
+}
+
 static int measure(const struct check_opts *o, const char *path, struct sc_health *h,
-		   struct sc_losses *losses, struct sc_err *err)
+		   struct sc_losses *losses, struct sc_err *reminder, struct sc_err *err)
 {
 	const struct sc_health_options limits = { o->max_age_ms, o->max_unarchived_ms, .look = true,
 						  .without_levels = !o->levels,
 						  .may_give_up = o->levels };
 	struct sc_log *log = NULL;
 	struct sc_err ignored;
-	int rc = sc_log_open(path, SC_LOG_READ, &log, err);
+	int rc = await_writer(path, o->levels ? LEVELS_WAIT_S : PLAIN_WAIT_S, err);
 
+	if (rc == 0)
+		rc = sc_log_open(path, SC_LOG_READ, &log, err);
 	if (rc == 0)
 		rc = sc_health_read(log, &limits, h, err);
 	if (rc == 0) /* a record that cannot be read is among the problems */
 		(void)sc_archive_losses_list(log, losses, &ignored);
+	if (rc == 0)
+		(void)sc_unsealed_warning(log, &h->state, sc_wall_us(), reminder);
 	sc_log_close(log);
 	return rc;
 }
@@ -208,16 +250,18 @@ static int check_log(const struct check_opts *o, const char *path, FILE *details
 	struct sc_losses losses = { .latest_us = 0 };
 	char message[8000] = "";
 	struct sc_bytes text = sc_bytes_fixed(message, sizeof(message) - 1);
-	struct sc_err err;
+	struct sc_err err, reminder = { .code = 0 };
 	int status = CHECK_UNKNOWN;
 
-	if (measure(o, path, &h, &losses, &err) < 0) {
+	if (measure(o, path, &h, &losses, &reminder, &err) < 0) {
 		sc_err_line(&err, message, sizeof(message));
 	} else {
 		status = sc_health_is_unknown(&h) ? CHECK_UNKNOWN : (int)sc_health_worst(&h);
 		if (status == CHECK_WARNING && !o->levels)
 			status = CHECK_CRITICAL;
 		describe(o, &h, &losses, &text);
+		if (reminder.code)
+			sc_bytes_putf(&text, "; %s, %s", reminder.reason, sc_err_advice(&reminder));
 	}
 	if (status != CHECK_OK || !o->common.quiet)
 		print_result(o, path, status, message, &h, details);

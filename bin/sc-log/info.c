@@ -114,21 +114,32 @@ static void print_replica(const struct sc_log *log)
 	       synced);
 }
 
-/* As the log records it. */
+/* As the log records it, unless the look at its health finds that it ends earlier. */
 struct archive_info {
 	struct sc_archive_record record;
 	struct sc_archive_status status;
 	struct sc_ranges only; /* the offsets that the log no longer has */
 	const char *url;       /* NULL: it has none, or the record cannot be read */
 	const char *problem;
+	struct sc_health health; /* not read for a line of a list */
+	const char *level;
 };
+
+static int read_status(struct sc_log *log, struct archive_info *a, struct sc_err *err)
+{
+	const struct sc_archive_status *seen = &a->health.archive;
+	int rc = sc_archive_status(log, &a->status, err);
+
+	if (rc == 0 && seen->has_archive && seen->next < a->status.next)
+		a->status = *seen;
+	return rc;
+}
 
 static void read_archive(struct sc_log *log, uint64_t floor, struct archive_info *a)
 {
 	struct sc_err err;
 
-	if (sc_archive_record_read(log, &a->record, &err) < 0 ||
-	    sc_archive_status(log, &a->status, &err) < 0 ||
+	if (sc_archive_record_read(log, &a->record, &err) < 0 || read_status(log, a, &err) < 0 ||
 	    sc_holdings_only_archived(log, &a->record, floor, &a->only, &err) < 0) {
 		sc_say_warning(&err);
 		a->problem = "the state of the archive cannot be read";
@@ -344,36 +355,30 @@ static const char *read_health(struct sc_log *log, struct sc_health *health)
 	return sc_health_level_word(sc_health_worst(health));
 }
 
-static void put_health(struct sc_log *log, struct sc_jsonw *w)
+static void put_health(struct sc_log *log, const struct sc_health *health, const char *level,
+		       struct sc_jsonw *w)
 {
-	struct sc_health health = { .retired = false };
-
 	sc_jsonw_array(w, "consumers");
 	sc_health_each_consumer(log, put_consumer, w);
 	sc_jsonw_end(w);
-	sc_jsonw_str(w, "health", read_health(log, &health));
-	sc_health_put(&health, w);
+	sc_jsonw_str(w, "health", level);
+	sc_health_put(health, w);
 	sc_jsonw_end(w);
-	recording_put(log, &health, w);
-	sc_health_done(&health);
+	recording_put(log, health, w);
 }
 
-static void print_health(struct sc_log *log)
+static void print_health(struct sc_log *log, const struct sc_health *health, const char *level)
 {
-	struct sc_health health = { .retired = false };
-	const char *level = read_health(log, &health);
-
-	recording_print(log, &health);
+	recording_print(log, health);
 	sc_health_each_consumer(log, print_consumer, NULL);
 	printf("health       %s\n", level);
 	for (int i = 0; i < SC_PROBLEM_COUNT; i++) {
-		if (!health.problems[i])
+		if (!health->problems[i])
 			continue;
-		printf("             %s: ", sc_health_level_word(health.levels[i]));
-		print_inline(stdout, health.problems[i], 0);
+		printf("             %s: ", sc_health_level_word(health->levels[i]));
+		print_inline(stdout, health->problems[i], 0);
 		putchar('\n');
 	}
-	sc_health_done(&health);
 }
 
 static int put_info(struct sc_log *log, const struct sc_log_state *s, const struct sc_log_usage *u,
@@ -415,7 +420,7 @@ static int put_info(struct sc_log *log, const struct sc_log_state *s, const stru
 	put_table(log, &w);
 	put_losses(log, &w);
 	put_outages(log, &w);
-	put_health(log, &w);
+	put_health(log, &a->health, a->level, &w);
 	sc_jsonw_array(&w, "schemas");
 	sc_jsonw_check(&w, sc_log_schemas(log, put_schema, &w, err));
 	sc_jsonw_end(&w);
@@ -469,7 +474,7 @@ static void print_text(struct sc_log *log, const struct sc_log_state *s,
 	print_table(log);
 	print_losses(log);
 	print_outages(log);
-	print_health(log);
+	print_health(log, &a->health, a->level);
 	printf("message max  %llu\n", (unsigned long long)sc_log_message_max(log));
 	if (sc_log_schema(log)) {
 		struct sc_span text = sc_schema_text(sc_log_schema(log));
@@ -517,6 +522,8 @@ static int describe_log(const char *path, bool json, bool listed, struct sc_err 
 		rc = sc_log_state(log, &state, err);
 	if (rc == 0)
 		rc = sc_log_usage(log, &usage, err);
+	if (rc == 0 && (json || !listed))
+		archive.level = read_health(log, &archive.health);
 	if (rc == 0)
 		read_archive(log, state.floor, &archive);
 	if (rc == 0 && (json || !listed))
@@ -538,6 +545,7 @@ static int describe_log(const char *path, bool json, bool listed, struct sc_err 
 		sc_health_warn_of_limits(log, NULL, sc_say_warning);
 	if (rc == 0 && archive.url && !sc_log_retirement(log).end_offset)
 		sc_pages_notice_near(log, sc_say_warning);
+	sc_health_done(&archive.health);
 	sc_ranges_done(&archive.only);
 	sc_archive_record_done(&archive.record);
 	sc_bytes_done(&text);

@@ -132,7 +132,8 @@ void sc_exam_consumers(struct sc_exam *e)
 	if (sc_exam_is_within(last.updated_us, SC_HEALTH_RECENT_MS))
 		sc_exam_add(e, SC_FOUND_WAS_SET_ASIDE,
 			    "consumer '%s' set rows aside %s ago (%" PRIu64
-			    " in that run); correct its "
+			    " in that run); if you have replayed them, do nothing, and this report "
+			    "ends within an hour; otherwise correct its "
 			    "command, and pass it the lines of its --exec-skip file",
 			    last.text, SC_DURATION(sc_exam_ms_since((int64_t)last.updated_us)),
 			    last.set_aside);

@@ -170,3 +170,26 @@ service() { env URL="$url" SC_CAPTURE_OPTIONS="$1" "$SC_ROOT/examples/systemd/ca
 	run -124 flock locked timeout 0.2 sc-log check locked
 	sc-log check locked
 }
+
+@test "info and the metrics count the rows that an older copy of the archive lacks" {
+	unarchived() { get metrics | grep "^sc_.*unarchived_rows.* $1\$"; }
+	mkdir A
+	sc-seal data/t --force --archive A
+	cp -a A old
+	seq 7 | sc-log append -q data/t
+	sc-seal data/t --force --archive A
+	rm -r A
+	mv old A
+	sc-log info data/t --json | jq -e '.archive | .last == 300 and .unarchived_rows == 7'
+	serve server --dir data
+	wait_for unarchived 7
+	sc-seal data/t --archive A
+	wait_for unarchived 0
+}
+
+@test "the check does not ask again for set-aside rows that were replayed" {
+	run -1 sc-log read data/t -c c --start 300 --name job --exec false --exec-skip skipped
+	mv skipped replayed
+	run -1 sc-log check data/t --levels
+	[[ $output == *'if you have replayed them, do nothing'* ]]
+}

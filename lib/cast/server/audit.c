@@ -107,10 +107,15 @@ static void collect(struct sc_host *host)
 	sc_survey_read(host);
 }
 
+static bool found_older_archive(const struct sc_audit *audit)
+{
+	return audit->full.archive.next < audit->quick.archive.next;
+}
+
 /* Only another audit can tell when such a result stops being true. */
 static bool contradicts_records(const struct sc_audit *audit)
 {
-	return audit->rc < 0 ||
+	return audit->rc < 0 || found_older_archive(audit) ||
 	       memcmp(audit->quick.levels, audit->full.levels, sizeof(audit->full.levels)) != 0;
 }
 
@@ -228,6 +233,12 @@ int sc_audit_apply(struct sc_host *host, struct sc_health *health, struct sc_err
 	}
 	if (health->archive.problem == audit->quick.archive.problem)
 		health->archive.problem = audit->full.archive.problem;
+	if (found_older_archive(audit) && health->archive.next == audit->quick.archive.next) {
+		health->archive.next = audit->full.archive.next;
+		health->archive.unarchived_rows = audit->full.archive.unarchived_rows;
+		health->archive.unarchived_us = audit->full.archive.unarchived_us;
+		health->unarchived_ms = audit->full.unarchived_ms;
+	}
 	for (int kind = 0; kind < SC_PROBLEM_COUNT; kind++) {
 		const char *reason = audit->full.problems[kind];
 		bool is_own = kind == SC_PROBLEM_MAINTENANCE && sc_maintain_failure(host);
