@@ -185,17 +185,13 @@ static bool was_shipped(const struct search *s, const struct sc_archive_item *it
 /* Whether the log cannot read the rows at the end of ITEM, and has no later row to compare instead. */
 static bool ends_in_last_hole(const struct search *s, const struct sc_archive_item *item)
 {
-	struct sc_log *log = s->archive->log;
-	const uint64_t next = item->last + 1;
 	const bool lacks_later_proof = s->fork->is_unproven || (s->met_damage && !s->has_common);
 	struct sc_archive_state state;
 
 	sc_archive_state(s->archive, &state);
 	if (item->last < state.last_offset && !lacks_later_proof)
 		return false;
-	if (next >= s->log.next_offset)
-		return false;
-	return sc_hole_end(log, item->last) && sc_hole_end(log, next);
+	return sc_hole_end(s->archive->log, item->last);
 }
 
 /*

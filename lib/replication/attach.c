@@ -185,6 +185,16 @@ static int upload_entry(struct upload *u, struct sc_log *log, struct sc_reader *
 	return rc < 0 ? rc : 1;
 }
 
+/* Rows that a repair cannot get from the log's archive need this option of a trim. */
+static const char *drop_option(struct sc_log *log)
+{
+	struct sc_archive_status status;
+
+	return sc_archive_status(log, &status, NULL) == 0 && status.has_archive
+		       ? " --drop-unarchived"
+		       : "";
+}
+
 /* At least the rows that the log has now. */
 static int upload_rows(struct upload *u, struct sc_log *log, struct sc_err *err)
 {
@@ -202,8 +212,8 @@ static int upload_rows(struct upload *u, struct sc_log *log, struct sc_err *err)
 		sc_err_next(err,
 			    "repair it from the archive: sc-seal %1$s --scrub 0; if that cannot, "
 			    "save the earlier rows with sc-catchup, then delete them: "
-			    "sc-log trim %1$s --before %2$" PRIu64,
-			    SC_WORD(sc_log_path(log)), err->last + 1);
+			    "sc-log trim %1$s --before %2$" PRIu64 "%3$s",
+			    SC_WORD(sc_log_path(log)), err->last + 1, drop_option(log));
 	return rc < 0 ? rc : 0;
 }
 

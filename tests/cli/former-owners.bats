@@ -89,18 +89,37 @@ ship_in_other_commits() {
 	done
 }
 
-@test "the lost journal of an old copy is not filled with the original's pieces" {
+@test "the lost last rows of an old copy are not replaced by the original's" {
+	for variant in {--ship,--force}' '{16,19}' '{journal,sealed}; do
+		echo "$variant"
+		read -r upload last tier <<<"$variant"
+		rm -rf t old A/t
+		add 1 3
+		mkdir old
+		cp -a t old/
+		seq 4 6 | sc-log append -q t
+		sc-seal t -A A "$upload"
+		seq 14 "$last" | sc-log append -q old/t
+		[[ $tier == journal ]] || sc-seal old/t --force
+		rm "old/t/$tier/$(printf %020d 4)"*
+		run sc-log reindex old/t
+		run ! sc-seal old/t -A A --scrub 0
+		run -65 --separate-stderr sc-catchup old/t --payload
+		equal "$output" "$(seq 3)"
+	done
+}
+
+@test "an owner that has lost both its journal and the record of its shipment can continue the archive" {
 	add 1 3
-	mkdir old
-	cp -a t old/
 	seq 4 6 | sc-log append -q t
 	sc-seal t -A A --ship
-	seq 14 19 | sc-log append -q old/t
-	rm old/t/journal/*0004.journal
-	run sc-log reindex old/t
-	run ! sc-seal old/t -A A --scrub 0
-	run -65 --separate-stderr sc-catchup old/t --payload
-	equal "$output" "$(seq 3)"
+	echo 7 | sc-log append -q t
+	rm t/journal/*04.journal t/archive.state
+	run sc-log reindex t
+	run -65 sc-seal t -A A --scrub 0
+	[[ $output == *'sc-log restore t --backup t'* ]]
+	sc-log restore t --backup t
+	has_rows t 6
 }
 
 @test "a former owner that has jumped does not print its successor's rows for a lost journal" {
@@ -120,7 +139,6 @@ ship_in_other_commits() {
 # The store has rows 1 and 2 again, and the archive only the rows 13 to 32 of its former history.
 put_back_store() { # [SECONDS]: by which the clock was ahead then
 	replication_setup
-	mkdir -p A
 	seq 2 | lead a --create
 	cp -a bucket older
 	for limit in 1G 1B 1G; do
@@ -152,7 +170,6 @@ put_back_store() { # [SECONDS]: by which the clock was ahead then
 
 @test "a follower that has trimmed rows refuses an older archive that lacks them" {
 	replication_setup
-	mkdir -p A
 	seq 5 | lead a --create
 	sc-seal a/t --force -A A
 	seq 6 9 | lead a
@@ -173,7 +190,7 @@ put_back_store() { # [SECONDS]: by which the clock was ahead then
 
 @test "a replica warns when its archive displaces a fuller one in the store's record" {
 	replication_setup
-	mkdir -p A B C
+	mkdir B C
 	seq 3 | lead a --create
 	update b
 	seq 4 6 | lead a
@@ -203,4 +220,36 @@ put_back_store() { # [SECONDS]: by which the clock was ahead then
 	serve trimmed t
 	sc-sub "$url/t" --from 1 --until-end --catch-up --archive A --payload >got
 	seq 9 | cmp - got
+}
+
+@test "attach advises a trim that works if the damaged rows were never archived" {
+	replication_setup
+	add 1 3
+	seq 4 6 | sc-log append -q t
+	sc-seal t --force
+	seq 7 9 | sc-log append -q t
+	flip "$(segment t 4)" 20
+	run -65 --separate-stderr sc-log attach t --store "$store" --json
+	follow 'sc-log trim'
+	sc-log attach t --store "$store"
+}
+
+@test "a new replica that recovers dropped rows also clears the offset gap before them" {
+	replication_setup
+	echo '[1,1]' | lead a --create --mirror --sparse
+	sc-seal a/t --force -A A
+	echo '[10,2]' | lead a --mirror --sparse
+	sc-seal a/t --force
+	sc-log trim a/t --before 11 --drop-unarchived
+	echo '[11,3]' | lead a --mirror --sparse
+	run -65 sc-seal a/t --force -A A
+	update a
+	update b
+	sc-seal b/t --force -A A --take-over
+	has_rows A/t 3
+	update b
+	update a
+	sc-seal a/t -A A
+	equal "$(field b .losses) $(field a .losses)" '[] []'
+	sc-log check b/t
 }
