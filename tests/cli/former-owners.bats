@@ -118,7 +118,8 @@ ship_in_other_commits() {
 	run sc-log reindex t
 	run -65 sc-seal t -A A --scrub 0
 	[[ $output == *'sc-log restore t --backup t'* ]]
-	sc-log restore t --backup t
+	run -1 sc-log restore t --backup t
+	[[ $output == *'up to 7 are damaged or missing'* ]]
 	has_rows t 6
 }
 
