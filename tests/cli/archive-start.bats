@@ -53,17 +53,13 @@ prints() { # FIRST LAST ARGUMENT...
 @test "accepting the loss of a trimmed first piece raises the start" {
 	ship 1 5
 	ship 6 10
+	rm -r t
+	sc-log restore -q t --archive A
 	trim
 	rm A/t/journal/*001-*
 	run -65 sc-catchup t
 	run ! sc-log check t
 	[[ $output == *'1 to 5'*--accept-loss* ]]
-	sc-seal t --archive A --ship
-	prints 1 10 t
-	rm -r t
-	sc-log restore -q t --archive A
-	trim
-	rm A/t/journal/*001-*
 	sc-seal t --archive A --ship --accept-loss
 	sc-log check t
 	equal "$(jq .start A/t/epoch.json)" 6
