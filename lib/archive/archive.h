@@ -96,6 +96,10 @@ int sc_archive_offset_since(struct sc_archive *archive, int64_t when_us, uint64_
 int sc_archive_count_rows(struct sc_archive *archive, uint64_t *ret_rows, struct sc_err *err);
 /* 1 and how many of them the objects before OFFSET account for, without reading a later one; 0: unknown. */
 int sc_archive_count_before(struct sc_archive *archive, uint64_t offset, uint64_t *ret_rows, struct sc_err *err);
+/* The offset for the `since` of RANGE, or unless START, for its `until`. A time among offline segments is no
+ * error if the range's own offset is shown to be the tighter bound, which is then the result. */
+int sc_archive_time_bound(struct sc_archive *archive, const struct sc_range *range, bool start, uint64_t *ret_offset,
+			  struct sc_err *err);
 /* As sc_range_resolve. */
 int sc_archive_range(struct sc_archive *archive, const struct sc_range *range, uint64_t *ret_from, uint64_t *ret_end,
 		     struct sc_err *err);

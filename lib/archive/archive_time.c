@@ -3,6 +3,8 @@
 
 #include "archive/archive_internal.h"
 
+#define ONLINE_PROBES 256 /* limits the requests of a search among offline segments */
+
 int64_t sc_archive_time(struct sc_archive *archive, uint64_t offset, int64_t time_us)
 {
 	struct sc_err ignored; /* the time then stays in the future */
@@ -72,6 +74,45 @@ static size_t skip_unseen(const struct sc_archive *archive, size_t i, size_t end
 	return i;
 }
 
+static bool is_offline(int rc, const struct sc_err *err)
+{
+	return rc < 0 && sc_err_has_cause(err, SC_CAUSE_OFFLINE);
+}
+
+static bool can_probe(struct sc_archive *archive, size_t i)
+{
+	const struct sc_archive_item *item = &archive->items[i];
+	struct sc_err why; /* the search meets any other failure again */
+
+	if (item->unseen)
+		return false;
+	return item->folded || !is_offline(sc_archive_know_times(archive, i, &why), &why);
+}
+
+/* Segment *AT is offline. Moves it to another item in [LOW, HIGH), if it finds one that is not. */
+static bool find_online(struct sc_archive *archive, size_t low, size_t high, size_t *at)
+{
+	const size_t stride = (high - low + ONLINE_PROBES - 1) / ONLINE_PROBES;
+
+	/* A lifecycle rule moves the oldest ones. */
+	while (*at + 1 < high) {
+		*at += (high - *at) / 2;
+		if (can_probe(archive, *at))
+			return true;
+	}
+	for (*at = low; *at < high; *at += stride)
+		if (can_probe(archive, *at))
+			return true;
+	return false;
+}
+
+/* Whether ITEM, whose times are known, has rows both before WHEN and from then on. */
+static bool spans(struct sc_archive *archive, const struct sc_archive_item *item, int64_t when_us)
+{
+	return item->first_us && sc_archive_time(archive, item->first, item->first_us) < when_us &&
+	       when_us <= item->last_us;
+}
+
 /* Until the first segment in the reader's window is older than WHEN. */
 static int widen_to_time(struct sc_archive *archive, int64_t when_us, struct sc_err *err)
 {
@@ -82,12 +123,21 @@ static int widen_to_time(struct sc_archive *archive, int64_t when_us, struct sc_
 
 		if (!oldest->unseen) {
 			rc = sc_archive_know_times(archive, 1, err);
-			if (!oldest->unseen && (rc < 0 || oldest->last_us < when_us))
+			if (!oldest->unseen && !is_offline(rc, err) &&
+			    (rc < 0 || oldest->last_us < when_us))
 				break;
 		}
 		rc = sc_archive_widen(archive, archive->window - 1, err);
 	}
 	return rc;
+}
+
+/* As sc_archive_know_times. 1: a page was unfolded instead. */
+static int probe_time(struct sc_archive *archive, size_t i, struct sc_err *err)
+{
+	if (archive->items[i].folded && !archive->items[i].last_us)
+		return sc_pages_unfold_item(archive, i, err);
+	return sc_archive_know_times(archive, i, err);
 }
 
 /* The first segment that ends at or after WHEN, or the count. 1: a page was unfolded instead. */
@@ -106,14 +156,16 @@ static int search_time(struct sc_archive *archive, int64_t when_us, size_t *ret_
 			low = mid + 1;
 			continue;
 		}
-		if (archive->items[at].folded && !archive->items[at].last_us)
-			return sc_pages_unfold_item(archive, at, err);
-		rc = sc_archive_know_times(archive, at, err);
-		if (archive->items[at].unseen)
+		rc = probe_time(archive, at, err);
+		if (is_offline(rc, err) && find_online(archive, low, high, &at))
+			rc = probe_time(archive, at, err);
+		if (rc == SC_E_DATA && at < archive->count && archive->items[at].unseen)
 			continue; /* it has turned out to be unreadable */
-		if (rc < 0)
+		if (rc != 0)
 			return rc;
-		if (archive->items[at].last_us < when_us)
+		if (spans(archive, &archive->items[at], when_us))
+			low = high = at;
+		else if (archive->items[at].last_us < when_us)
 			low = at == mid ? mid + 1 : skip_unseen(archive, at + 1, high);
 		else
 			high = at;
@@ -198,6 +250,25 @@ int sc_archive_offset_since(struct sc_archive *archive, int64_t when_us, uint64_
 	return 0;
 }
 
+int sc_archive_time_bound(struct sc_archive *archive, const struct sc_range *range, bool start,
+			  uint64_t *ret_offset, struct sc_err *err)
+{
+	const int rc = start ? sc_archive_offset_since(archive, range->since_us, ret_offset, err)
+			     : sc_archive_offset_at(archive, range->until_us, ret_offset, err);
+	const uint64_t given = start ? range->from : range->to;
+	struct sc_err ignored;
+	uint64_t offset;
+	int64_t time_us;
+
+	if (!is_offline(rc, err) || !given ||
+	    sc_archive_find_row(archive, given, &offset, &time_us, &ignored) != 1)
+		return rc;
+	if (start ? time_us < range->since_us : time_us >= range->until_us)
+		return rc;
+	*ret_offset = start ? given : given + 1;
+	return 0;
+}
+
 int sc_archive_range(struct sc_archive *archive, const struct sc_range *range, uint64_t *ret_from,
 		     uint64_t *ret_end, struct sc_err *err)
 {
@@ -211,13 +282,13 @@ int sc_archive_range(struct sc_archive *archive, const struct sc_range *range, u
 	if (range->to_given && range->to < end)
 		end = range->to + 1;
 	if (range->since_given) {
-		rc = sc_archive_offset_since(archive, range->since_us, &at, err);
+		rc = sc_archive_time_bound(archive, range, true, &at, err);
 		if (rc < 0)
 			return rc;
 		from = at > from ? at : from;
 	}
 	if (range->until_given) {
-		rc = sc_archive_offset_at(archive, range->until_us, &at, err);
+		rc = sc_archive_time_bound(archive, range, false, &at, err);
 		if (rc < 0)
 			return rc;
 		end = at < end ? at : end;
@@ -257,6 +328,23 @@ static int tail_row(struct sc_archive *archive, size_t i, uint64_t n, uint64_t *
 	return rc;
 }
 
+/* As sc_archive_peek, but a page gives only the rows before it. 1: it was unfolded instead. */
+static int probe_rows(struct sc_archive *archive, size_t i, struct sc_archive_ends *ends,
+		      struct sc_err *err)
+{
+	const struct sc_page *page = sc_pages_of(archive, &archive->items[i]);
+	int rc;
+
+	if (page && !page->first_us)
+		return sc_pages_unfold_item(archive, i, err);
+	if (page) {
+		*ends = (struct sc_archive_ends){ .rows_before = page->rows_before };
+		return 0;
+	}
+	rc = sc_archive_peek(archive, i, ends, err);
+	return archive->items[i].unseen ? 0 : rc;
+}
+
 /* The last segment with at most N rows before it, or else the first. 1: a page was unfolded instead. */
 static int search_row(struct sc_archive *archive, uint64_t n, size_t *ret_index, struct sc_err *err)
 {
@@ -266,21 +354,20 @@ static int search_row(struct sc_archive *archive, uint64_t n, size_t *ret_index,
 
 	while (rc == 0 && high - low > 1) {
 		size_t mid = low + (high - low) / 2, at = skip_unseen(archive, mid, high);
-		const struct sc_page *page = at < high ? sc_pages_of(archive, &archive->items[at])
-						       : NULL;
 
-		if (page && !page->first_us)
-			return sc_pages_unfold_item(archive, at, err);
-		if (page)
-			ends.rows_before = page->rows_before;
-		else if (at < high)
-			rc = sc_archive_peek(archive, at, &ends, err);
-		if (at < high && archive->items[at].unseen)
-			rc = 0; /* it has turned out to be unreadable */
-		else if (at < high && ends.rows_before <= n)
+		if (at == high) {
+			high = mid;
+			continue;
+		}
+		rc = probe_rows(archive, at, &ends, err);
+		if (is_offline(rc, err) && find_online(archive, low + 1, high, &at))
+			rc = probe_rows(archive, at, &ends, err);
+		if (rc != 0 || archive->items[at].unseen) /* it has turned out to be unreadable */
+			continue;
+		if (ends.rows_before <= n)
 			low = at;
 		else
-			high = mid;
+			high = at;
 	}
 	if (rc == 0 && low < archive->count && archive->items[low].folded)
 		return sc_pages_unfold_item(archive, low, err);
@@ -352,7 +439,8 @@ static int widen_to_row(struct sc_archive *archive, uint64_t n, struct sc_err *e
 	while (rc == 0 && archive->window) {
 		if (!archive->items[1].unseen) {
 			rc = sc_archive_peek(archive, 1, &ends, err);
-			if (!archive->items[1].unseen && (rc < 0 || ends.rows_before <= n))
+			if (!archive->items[1].unseen && !is_offline(rc, err) &&
+			    (rc < 0 || ends.rows_before <= n))
 				break;
 		}
 		rc = sc_archive_widen(archive, archive->window - 1, err);

@@ -13,21 +13,21 @@
 #define PENDING_POLL_MS 10
 
 /*
- * The first offset appended at or after WHEN, when that may lie below the log's first row: of the
+ * The first offset appended from a time of RANGE on, when that may lie below the log's first row: of the
  * archive's, or, when all of those are older, of the log's. When rows are missing between the two
  * it is not known which, so it is theirs.
  */
-static int archived_at(struct sc_history *h, int64_t when_us, bool start, uint64_t *ret_offset,
-		       struct sc_err *err)
+static int archived_at(struct sc_history *h, const struct sc_range *range, bool start,
+		       uint64_t *ret_offset, struct sc_err *err)
 {
+	const int64_t when_us = start ? range->since_us : range->until_us;
 	struct sc_archive_state kept;
 	struct sc_log_state state;
 	uint64_t end;
 	int rc = sc_history_look(h, &kept, err);
 
 	if (rc == 0)
-		rc = start ? sc_archive_offset_since(h->archive, when_us, ret_offset, err)
-			   : sc_archive_offset_at(h->archive, when_us, ret_offset, err);
+		rc = sc_archive_time_bound(h->archive, range, start, ret_offset, err);
 	if (rc == 0)
 		rc = sc_log_state(h->log, &state, err);
 	if (rc != 0)
@@ -103,11 +103,11 @@ int sc_history_range(struct sc_history *h, const struct sc_range *range, bool fo
 		if (range->from)
 			from = range->from;
 		if (rc == 0 && range->since_given) {
-			rc = archived_at(h, range->since_us, true, &at, err);
+			rc = archived_at(h, range, true, &at, err);
 			from = rc == 0 && at > from ? at : from;
 		}
 		if (rc == 0 && range->until_given && below_log(&state, range->until_us)) {
-			rc = archived_at(h, range->until_us, false, &at, err);
+			rc = archived_at(h, range, false, &at, err);
 			end = rc == 0 && at < end ? at : end;
 		}
 		if (rc < 0)
