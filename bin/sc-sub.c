@@ -387,7 +387,10 @@ static int check_archive(const char *url, struct sc_err *err)
 static int run(const void *given, char *const *operands, struct sc_err *err)
 {
 	const struct opts *o = given;
-	const struct sc_store_settings store = { .ca_file = o->archive_ca };
+	const struct sc_store_settings store = {
+		.patience = o->net.tries < 0 ? SC_PATIENCE_UNDER_WAY : SC_PATIENCE_NONE,
+		.ca_file = o->archive_ca,
+	};
 	struct sc_subscription_options s;
 	struct sc_subscription_result result = { 0 };
 	bool durable = false;

@@ -58,7 +58,7 @@ static bool same_place(const struct sc_feed_place *a, const struct sc_feed_place
 	       s->tries == t->tries && s->retry_for_ms == t->retry_for_ms &&
 	       s->backoff_ms == t->backoff_ms && s->backoff_max_ms == t->backoff_max_ms &&
 	       s->connect_ms == t->connect_ms && s->stall_ms == t->stall_ms &&
-	       s->anonymous == t->anonymous;
+	       s->patience == t->patience && s->anonymous == t->anonymous;
 }
 
 void sc_feed_enqueue(struct sc_feed *feed)
