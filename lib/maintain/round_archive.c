@@ -1,6 +1,7 @@
 /* round_archive.c: the steps of a round that use the archive: opening it, uploads, expiry, shipping. */
 #include <stdlib.h>
 
+#include "archive/pages_notice.h"
 #include "archive/losses.h"
 #include "archive/outages.h"
 #include "archive/record.h"
@@ -159,6 +160,8 @@ static int foresee(struct sc_round *r, struct sc_err *err)
 	}
 	for (size_t i = 0; rc == 0 && i < l.count; i++)
 		rc = sc_archive_foresee(r->target->archive, &l.items[i], err);
+	if (rc == 0)
+		sc_pages_notice_foreseen(r->target->archive);
 	free(l.items);
 	return rc;
 }

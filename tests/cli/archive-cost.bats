@@ -128,3 +128,52 @@ same_cost() {
 	cost sc-catchup "$archive/t" --count 1
 	[[ $(grep -c list.json s3.log) == 1 && $(grep -c '^ListBucket ' s3.log) == 2 ]]
 }
+
+@test "without permission to delete, an idle run reads as little after five segments as after two" {
+	s3_rules '{"deny":["DeleteObject"]}'
+	for row in 1 2 3 4 5; do
+		printf '"%04000d"\n' $row | sc-log append -q --create t
+		sc-seal t -A "$archive" --ship --target 8K
+		sc-seal t -A "$archive" --force --target 4K
+		requests[row]=$(cost sc-seal t -A "$archive" --ship --target 4K | cut -d' ' -f1)
+	done
+	((requests[5] == requests[2]))
+	[[ $(find s3 -name '*.blocks' | wc -l) == 5 ]]
+	s3_rules '{}'
+	sc-seal t -A "$archive" --target 4K
+	[[ -z $(find s3 -name '*.blocks') ]]
+}
+
+@test "a piece whose name begins among lost rows is deleted once its own are sealed" {
+	sc-log create t
+	seal t 1
+	seq 2 3 | sc-log append -q t
+	rm t/journal/*
+	sc-seal t -A "$archive" --accept-loss
+	echo 4 | sc-log append -q t
+	sc-seal t -A "$archive" --ship
+	ls s3/bucket/t/journal/*02-*04.blocks
+	sc-seal t -A "$archive" --force
+	[[ -z $(find s3 -name '*.blocks') ]]
+	run -65 sc-catchup "$archive/t"
+	[[ $(sc-catchup "$archive/t" --from 4) == '[4,4]' ]]
+}
+
+@test "the conversion to a paged list is announced by info, by a dry run, and once when it happens" {
+	make_archive t 70
+	run -0 sc-log info t
+	[[ $output != *paged* ]]
+	export SC_TEST_PAGE_SEGMENTS=70
+	run -0 sc-log info t
+	[[ $output == *'has 70 segments, and above 70 gets a paged list'* ]]
+	run -0 sc-seal t -A "$archive" --dry-run
+	[[ $output != *paged* ]]
+	echo 0 | sc-log append -q t
+	run -0 sc-seal t -A "$archive" --force --dry-run
+	[[ $output == *'would convert archive'* ]]
+	jq -e '.format == 1' s3/bucket/t/epoch.json
+	run -0 sc-seal t -A "$archive" --force
+	[[ $output == *'converted archive'*'cannot be undone'* ]]
+	jq -e '.format == 2' s3/bucket/t/epoch.json
+	[[ $(seal t 300000 2>&1 && sc-log info t 2>&1) != *'paged list'* ]]
+}

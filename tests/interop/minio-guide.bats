@@ -74,6 +74,45 @@ teardown() { sc_teardown; }
 	prints timed sc-catchup data/timed
 }
 
+# request METHOD TARGET [BODY]
+request() {
+	curl -fsS -X "$1" --aws-sigv4 aws:amz:us-east-1:s3 -u "$AWS_ACCESS_KEY_ID:$AWS_SECRET_ACCESS_KEY" \
+		-H "x-amz-content-sha256: $(printf %s "${3:-}" | sha256sum | cut -c-64)" \
+		-H 'Content-Type: text/plain' --data-binary "${3:-}" "$AWS_ENDPOINT_URL/$2"
+}
+
+ship_and_seal() {
+	printf '"%04000d"\n' 0 | sc-log append -q --create t
+	sc-seal t --archive "$archive" --ship
+	sc-seal t --archive "$archive" --force --target 4K
+}
+
+@test "under a policy without DeleteObject, shipments stay, and an idle run reads no old segment" {
+	archive=s3://undeletable
+	request PUT undeletable
+	request PUT 'undeletable?policy=' '{"Version": "2012-10-17", "Statement": [{"Effect": "Allow", "Principal": "*",
+		"Action": ["s3:ListBucket", "s3:GetObject", "s3:PutObject"],
+		"Resource": ["arn:aws:s3:::undeletable", "arn:aws:s3:::undeletable/*"]}]}'
+	export SC_S3_ANONYMOUS=1
+	for _ in 1 2 3; do
+		ship_and_seal
+	done
+	equal "$(rclone lsf minio:undeletable/t/journal | wc -l)" 3
+	through "${AWS_ENDPOINT_URL##*:}"
+	sc-seal t --archive "$archive" --ship --target 4K
+	grep -q ^DELETE log
+	run -1 grep 'sealed/0*[12]-' log
+}
+
+@test "a versioned bucket keeps a deleted shipment, and a marker" {
+	archive=s3://versioned
+	request PUT versioned
+	request PUT 'versioned?versioning=' '<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>'
+	ship_and_seal
+	equal "$(request GET 'versioned?prefix=t%2Fjournal&versions=' | grep -oE '<(Version|DeleteMarker)>' | sort | xargs)" \
+		'<DeleteMarker> <Version>'
+}
+
 @test "the recipe for rclone prints what it shows" {
 	follow_guide recipes.md 'More recipes' "$recipe"
 }
