@@ -219,6 +219,15 @@ int sc_history_schemas(struct sc_history *h,
 	return rc;
 }
 
+/* The end of the archive's rows, or of the offset gap after them if that is this log's own. */
+static uint64_t own_end(const struct sc_history *h)
+{
+	const struct sc_archive_state kept = archive_state(h);
+	const bool is_own_gap = h->log && kept.next_offset == sc_settings_of(h->log)->next;
+
+	return is_own_gap ? kept.next_offset : sc_survey_rows_end(kept);
+}
+
 /* Where OFFSET is, for a log in STATE. The archive is listed only if that is necessary. */
 static int locate(struct sc_history *h, const struct sc_log_state *state, uint64_t offset,
 		  struct sc_boundary *ret_boundary, struct sc_err *err)
@@ -238,6 +247,10 @@ static int locate(struct sc_history *h, const struct sc_log_state *state, uint64
 	if (rc == 0)
 		rc = sc_history_survey(h->archive, offset, &extent, err);
 	*ret_boundary = sc_boundary_find(state, &extent, offset, 0);
+	/* Pieces alone may have no count. */
+	if (ret_boundary->place == SC_BOUNDARY_LOST && kept.shipped && !kept.segments &&
+	    own_end(h) == state->floor)
+		*ret_boundary = (struct sc_boundary){ SC_BOUNDARY_GAP, state->floor };
 	return rc;
 }
 
@@ -487,19 +500,6 @@ int sc_history_begin(struct sc_history *h, uint64_t from, uint64_t end, struct s
 	return rc < 0 ? rc : resume(h, err);
 }
 
-/*
- * The archive was read to its end, though a filter may have skipped its last rows. If another copy has
- * skipped the offsets after those, the log may have had rows there, and the counts decide.
- */
-static void pass_end(struct sc_history *h)
-{
-	const struct sc_archive_state kept = archive_state(h);
-	const bool is_own_skip = kept.next_offset == sc_settings_of(h->log)->next;
-	const uint64_t end = is_own_skip ? kept.next_offset : sc_survey_rows_end(kept);
-
-	h->next = MAX(h->next, MIN(end, h->seam));
-}
-
 int sc_history_next(struct sc_history *h, size_t max_bytes, struct sc_run *ret_run,
 		    struct sc_err *err)
 {
@@ -532,7 +532,8 @@ int sc_history_next(struct sc_history *h, size_t max_bytes, struct sc_run *ret_r
 			}
 			if (rc != 0 || !h->log)
 				break;
-			pass_end(h);
+			/* A filter may have skipped the last rows. */
+			h->next = MAX(h->next, MIN(own_end(h), h->seam));
 		}
 		h->stale = true;
 		if (rc == 0 || (rc == SC_E_REFUSED && h->url))

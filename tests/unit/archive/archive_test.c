@@ -195,7 +195,7 @@ TEST(a_damaged_segment_is_not_archived)
 	flip(file_of(in_log("sealed"), 0), 20);
 	CHECK_OK(push_at(log_path, NULL, false, NULL), &err);
 	CHECK_INT(objects("sealed"), state_of(log_path).segments - 1);
-	CHECK(archive_now().first_offset > 1);
+	CHECK_INT(archive_now().first_offset, 1); /* readers stop there instead of starting later */
 	log_done();
 }
 
