@@ -97,7 +97,7 @@ int sc_hole_advise_accepted(const struct sc_log *log, int rc, struct sc_err *err
 
 	if (rc != SC_E_DATA || !err || !err->last || !is_given_up(log, err->first, err->last))
 		return rc;
-	if (err->first > 1)
+	if (err->first > 1 && !is_given_up(log, err->first - 1, err->first - 1))
 		snprintf(earlier, sizeof(earlier), "stop before it with --to %" PRIu64 ", or ",
 			 err->first - 1);
 	sc_err_next(err, "this loss was accepted; %scontinue after those rows with --from %" PRIu64,

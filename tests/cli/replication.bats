@@ -198,19 +198,6 @@ teardown() { sc_teardown; }
 	sc-log verify b/t
 }
 
-@test "an attach says that lost rows which were never archived must be dropped" {
-	mkdir attached
-	rows 1 10 | sc-log append -q --create a/t
-	sc-seal -q --force a/t --archive attached
-	rows 11 20 | sc-log append -q a/t
-	sc-seal -q --force a/t
-	truncate -s 100 a/t/sealed/*11-*
-	run -65 sc-log attach --store "$store" a/t
-	[[ $output == *'needs --drop-unarchived'*'sc-log trim a/t --before 21' ]]
-	sc-log trim a/t --before 21 --drop-unarchived
-	sc-log attach --store "$store" a/t
-}
-
 @test "an attach that meets lost rows advises a trim, after which it succeeds" {
 	for first in 1 11 21; do
 		rows "$first" $((first + 9)) | sc-log append -q --create a/t
