@@ -433,11 +433,12 @@ static int note_unreadable(struct sc_archive *archive, const struct sc_ranges *d
 static bool is_offset_gap(struct sc_archive *archive, const struct sc_archive_item *lost)
 {
 	const size_t i = sc_archive_item_of(archive, lost->first);
+	/* All replicas have the same offsets. */
+	const bool is_own = lost->epoch == sc_archive_tag(archive) || sc_log_store(archive->log);
 	struct sc_log_point row;
 	struct sc_err ignored;
 
-	if (lost->bytes || lost->epoch != sc_archive_tag(archive) ||
-	    lost->first < sc_settings_of(archive->log)->floor.offset)
+	if (lost->bytes || !is_own || lost->first < sc_settings_of(archive->log)->floor.offset)
 		return false;
 	if (sc_log_locate(archive->log, lost->first, &row, &ignored) != 1 ||
 	    row.offset <= lost->last)
