@@ -71,15 +71,16 @@ ship_after_a_loss() {
 	sc-seal t --archive A --ship
 }
 
-@test "so does a reader that starts in the loss after the segments before it have expired" {
+@test "expiry continues past an accepted loss, also if the rows after it were shipped" {
 	ship_after_a_loss
 	sc-seal t --archive A --force --keep-archive 1ms
-	run -79 sc-catchup A/t --from 2000
-	for from in 2001 2500 3000; do
-		run -65 --separate-stderr sc-catchup A/t --from "$from"
-		[[ $stderr == *"--from $first"* ]]
+	for from in 2000 2001 2500 3000; do
+		run -79 --separate-stderr sc-catchup A/t --from "$from"
+		[[ $stderr == *"the earliest is $first"* ]]
 	done
 	sc-catchup A/t --from "$first" --payload | cmp - <(seq 5)
+	add 6 6 --keep-archive 1ms
+	equal "$(sc-catchup A/t --payload)" 6
 }
 
 @test "the offsets that restores skip are no loss in an archive without segments" {
