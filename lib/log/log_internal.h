@@ -327,8 +327,6 @@ int sc_walk_resync(struct sc_walk *w, struct sc_block *ret_block, struct sc_err 
  */
 int sc_walk_end(const struct sc_log *log, uint64_t journal, uint64_t below, struct sc_state *state,
 		uint64_t *beyond, struct sc_err *err);
-/* Moves the end and next offset of STATE past a commit there that was written whole, and fails its checksum. */
-int sc_walk_pass_decayed(const struct sc_log *log, struct sc_state *state, struct sc_err *err);
 /* The committed part of a journal, and what follows it. */
 struct sc_bounds {
 	uint64_t end;             /* position */

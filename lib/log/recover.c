@@ -331,8 +331,6 @@ static int scan_tail(struct scan *s)
 	found = *state;
 	if (rc == 0)
 		rc = sc_walk_end(s->log, state->journal, below, &found, &s->damage.beyond, s->err);
-	if (rc == 0 && !s->known.next && may_have_unknown_rows(s, state->journal))
-		rc = sc_walk_pass_decayed(s->log, &found, s->err);
 	if (rc == 0 && found.end > state->end)
 		rc = pass_damage(s, found.end, found.next);
 	if (rc == 0 && sc_walk_ends_unreadable(s->log, state->journal, state->end))

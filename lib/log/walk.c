@@ -273,40 +273,6 @@ int sc_walk_end(const struct sc_log *log, uint64_t journal, uint64_t below, stru
 	return rc < 0 ? rc : 0;
 }
 
-/* A torn write ends early or leaves zeros, which no line has. */
-static bool looks_torn(struct sc_span lines)
-{
-	return !sc_span_ends(lines, SC_SPAN("]\n")) || memchr(lines.data, 0, lines.len);
-}
-
-int sc_walk_pass_decayed(const struct sc_log *log, struct sc_state *state, struct sc_err *err)
-{
-	struct sc_block last = { .hash = state->hash, .last = state->next - 1, .more = true };
-	struct sc_walk walk;
-	struct sc_block block;
-	const char *data;
-	bool is_damaged = false;
-	int rc = sc_walk_open(&walk, log, state->journal, state->end, INT64_MAX, SECTOR_BYTES, err);
-
-	while (rc == 0 && last.more && (rc = ensure(&walk, SC_BLOCK_HEAD, &data, err)) == 0) {
-		if (!sc_block_parse(data, &block) || !sc_hash_same(&block.prev, &last.hash) ||
-		    block.last != last.last + block.rows)
-			break;
-		rc = ensure(&walk, sc_block_size(&block), &data, err);
-		if (rc < 0 || looks_torn(sc_block_run(&block, data).lines))
-			break;
-		is_damaged |= !sc_block_check(data, &block);
-		walk.pos += sc_block_size(&block);
-		last = block;
-	}
-	if (is_damaged && !last.more) {
-		state->end = walk.pos;
-		state->next = last.last + 1;
-	}
-	sc_walk_close(&walk);
-	return rc == SC_E_DATA ? 0 : rc;
-}
-
 /*
  * Adds the lost rows that end at POS, before the offset and commit of NEXT. The estimate is exact if
  * their offsets have no gap, and their blocks have extensions of the same size as NEXT.

@@ -302,13 +302,6 @@ damage_unshipped() {
 	[[ ! -e $journal ]]
 }
 
-@test "a damaged last commit is no torn write, even without index.state" {
-	shipped
-	flip "$journal" "$(byte_of 3500)"
-	rm t/index.state
-	continues
-}
-
 @test "a segment is repaired from the files that it was made of" {
 	commit 1001
 	cp "$journal" intact
