@@ -18,7 +18,7 @@ class SettingAside:
         self.seed, self.enabled = seed, random.Random(f"aside {seed}").random() < 0.4
 
     def after_step(self, world: World, number: int) -> None:
-        if not self.enabled or world.store or world.full or not world.keeps_aside:
+        if not self.enabled or world.store or world.full:
             return
         world.random.seed(f"aside {self.seed} {number}")
         log = world.pick(log for log in world.logs.values() if not world.local(log).retired)

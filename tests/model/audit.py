@@ -85,7 +85,7 @@ def audit_reader(world: World, command: str, view: View, log: Log | None = None)
     if not audit_output(world, command, result, rows, view):
         return
     named = named_offsets(world, command, result, view)
-    if world.repairs and not view.excused and not any(row.offset in named for row in view.lost):
+    if not view.excused and not any(row.offset in named for row in view.lost):
         world.fault("silent", f"{command} did not name the lost rows {spans(view.lost)}; {result}")
     if log:
         findings.audit_named(world, log, result)

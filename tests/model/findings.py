@@ -77,7 +77,7 @@ def awaits_owner(world: World, log: Log, rows: set[Row]) -> bool:
 
 def audit_named(world: World, log: Log, stopped: Result) -> None:
     """A reader of LOG has STOPPED. Any offsets that it gives are named by info or check."""
-    if "first" not in stopped.error or not world.shell.supports("sc-log check", "--levels"):
+    if "first" not in stopped.error:
         return
     first, last = stopped.error["first"], stopped.error["last"]
     if not os.statvfs(log.path).f_bavail or world.read_only == log.path:

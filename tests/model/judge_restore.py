@@ -23,12 +23,11 @@ def contents(path: str) -> set[tuple[str, bytes]]:
 
 
 def names_leftover(result: Result, row: Row) -> bool:
-    """A message of a restore says that only the backup has the row. Earlier releases use the last form."""
+    """A message of a restore says that only the backup has the row."""
     text, offset = result.stderr, row.offset
     return (
         any(int(a) <= offset <= int(b) for a, b in re.findall(r"offsets (\d+) to (\d+) are only in the backup", text))
         or any(offset >= int(n) for n in re.findall(r"from offset (\d+) on are not in the archive", text))
-        or any(offset < int(n) for n in re.findall(r"below offset (\d+) are only in the backup", text))
     )
 
 
@@ -47,7 +46,7 @@ class Backup(Judge, commands=("sc-log backup",)):
             reported = self.log.unindexed if result.status == 1 else frozenset()
             if left := self.local.rows - reported - self.world.local(self.world.backups[path]).rows:
                 self.fault("not-done", f"did not copy the rows {spans(left)}")
-            if self.world.keeps_aside and (left := self.local.aside - files.LogFiles(path, {}).aside):
+            if left := self.local.aside - files.LogFiles(path, {}).aside:
                 self.fault("aside", f"did not copy the messages {sorted(left)}")
 
 
@@ -127,9 +126,7 @@ class Restore(Judge, commands=("sc-log restore",)):
         place = os.path.dirname(self.path) if self.path else backup.archiving.place
         archived = self.archive.rows | self.archive.unreadable
         log = Log(path, local.stream, Archiving(place, archived), tip=self.tip, archive=local.archive, restored_floor=local.floor)
-        if self.command.has("--partial") and not world.repairs:
-            log.tip = local.tip
-        elif self.command.has("--partial"):  # the rows after the restored ones are a hole
+        if self.command.has("--partial"):  # the rows after the restored ones are a hole
             log.damaged = set(log.history) - set(timeline(local.tip))
             log.reindexed = frozenset(log.damaged)
             for row in log.damaged:  # also for any log that is later restored from this one

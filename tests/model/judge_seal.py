@@ -137,7 +137,7 @@ class Seal(Deleting, commands=("sc-seal",)):
         limits.read_clock(self.world, self.log)
         command, found = self.command, self.found
         self.repairs = Repairs(self.world, command, self.log, self.archive, found)
-        if self.world.repairs and self.repairs.curable and not self.world.full_disks:
+        if self.repairs.curable and not self.world.full_disks:
             self.causes.discard({"damaged"})
         self.causes.discard(found.all)
         # Without archive.json, nothing tells a log that an empty location is not its first archive.
@@ -148,7 +148,7 @@ class Seal(Deleting, commands=("sc-seal",)):
         if command.has("--new-archive", "--move-archive"):
             self.expect_empty_location()
         # A backup or trial restore may use an archive that agrees with it.
-        is_copy = self.world.repairs and not self.local.epoch and not command.has("--archive") and found.all == {"taken_over"}
+        is_copy = not self.local.epoch and not command.has("--archive") and found.all == {"taken_over"}
         if command.has("--take-over") or self.log.store or is_copy and not self.is_misused_backup():
             found.discard({"taken_over"})
         if command.has("--accept-loss"):
@@ -268,7 +268,7 @@ class Seal(Deleting, commands=("sc-seal",)):
     def deleted_locally(self, rows: set[Row]) -> None:
         """A backup ignores a limit that it has only inherited, and obeys any other with a warning."""
         is_backup = self.local.has_inherited_limit or self.local.is_backup and not self.log.store
-        warns = self.world.keeps_aside and self.result.status == 0 and not self.command.has("--watch", *ADOPTING)
+        warns = self.result.status == 0 and not self.command.has("--watch", *ADOPTING)
         if self.is_spared and self.world.local(self.log).has_inherited_limit:
             self.fault("deleted", f"deleted the rows {spans(rows)} from a backup")
         elif is_backup and warns and "it is a backup" not in self.result.stderr:
@@ -315,7 +315,7 @@ class Seal(Deleting, commands=("sc-seal",)):
         log.archive = local.archive or log.archive
         used = self.command.has("--archive") and log.archive == self.path
         ours = archive.stream == log.stream and not self.found.binding & FOREIGN
-        accepts = self.command.has("--accept-loss") and (used or world.repairs and log.archive == self.path)
+        accepts = self.command.has("--accept-loss") and log.archive == self.path
         usable = archive.stream == log.stream and not self.found.binding & FOREIGN - self.harmless() and not result.refused
         if moved and self.command.has("--new-archive") or accepts and (ours or usable or not self.path):
             self.give_up({row for row in log.history if row not in local.rows and row not in archive.rows}, result)
@@ -428,7 +428,7 @@ class Seal(Deleting, commands=("sc-seal",)):
             trusted = archive.broken | archive.unwatched | (self.log.archiving.confirmed if self.may_idle else set())
             if left := {row for row in (local.rows if ships else local.sealed) - trusted if not archive.covers(row)}:
                 self.fault("not-done", f"did not archive the rows {spans(left)}")
-            if world.keeps_aside and (left := local.aside - archive.aside - self.log.uploaded_aside):
+            if left := local.aside - archive.aside - self.log.uploaded_aside:
                 self.fault("aside", f"did not archive the messages {sorted(left)}")
 
     def check_retention(self, local: files.LogFiles, archive: ArchiveFiles) -> None:

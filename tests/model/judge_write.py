@@ -49,9 +49,6 @@ class Read(Judge, commands=("sc-log read",)):
 class Reindex(Judge, commands=("sc-log reindex",)):
     """It accepts the loss of local files, with status 1. Rows that the archive has are not given up."""
 
-    def is_stopped_by_damage(self) -> bool:
-        return False
-
     def conclude(self, result: Result) -> None:
         world, log = self.world, self.log
         damaged = causes.damaged_rows(world, log)

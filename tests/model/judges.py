@@ -4,7 +4,7 @@ A judge is created before its command runs, and collects the causes for a refusa
 outcome and updates the model. Commands that a message advises pass through the same judges.
 """
 
-from causes import Causes, damaged_rows, explain, has_lost_sources
+from causes import Causes, explain, has_lost_sources
 from files import ArchiveFiles
 from shell import Command, Result
 from state import Row, World, row_id, spans
@@ -29,13 +29,8 @@ class Judge:
         self.causes = Causes()
         self.causes.add("full", world.full_disks if self.writes_archive else world.full)
         self.causes.add("read-only", world.read_only)
-        self.causes.add("damaged", self.log and self.is_stopped_by_damage())
         self.causes.add("sources", self.log and has_lost_sources(self.local))
         self.before()
-
-    def is_stopped_by_damage(self) -> bool:
-        """In an earlier release without an index, a missing file keeps the log from opening."""
-        return not self.world.repairs and bool(damaged_rows(self.world, self.log) - self.log.reindexed - self.local.broken)
 
     def forget_sources(self) -> None:
         self.world.aside_again |= {row for row in self.log.history if row_id(row.line) in self.local.aside}

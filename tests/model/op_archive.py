@@ -61,7 +61,7 @@ def change_archive(world: World, log: Log) -> None:
 @operation(1.5)
 def change_archive_as_documented(world: World, log: Log) -> None:
     option = world.pick(["--move-archive", "--move-archive", "--new-archive"])
-    if log.archive and world.shell.supports("sc-seal", option):
+    if log.archive:
         run(world, f"sc-seal {log.path} --archive {files.url(world.new_place())} {option}")
 
 

@@ -99,14 +99,12 @@ def check_archive(world: World, log: Log) -> None:
 
 @operation(2, about="damage", beside="leader")
 def scrub(world: World, log: Log) -> None:
-    if world.repairs:
-        run(world, f"sc-seal {log.path}{archive_option(log) * world.chance(0.5)} --scrub {world.pick(['0', '0', '1h'])}")
+    run(world, f"sc-seal {log.path}{archive_option(log) * world.chance(0.5)} --scrub {world.pick(['0', '0', '1h'])}")
 
 
 def cure(world: World, log: Log) -> bool:
     """True if the manual's one command for a damaged file has succeeded at once."""
-    option = f"{archive_option(log)} --scrub 0" if world.repairs else f"{archive_option(log)} --force"
-    return run(world, f"sc-seal {log.path}{option}", insist=True).status == 0
+    return run(world, f"sc-seal {log.path}{archive_option(log)} --scrub 0", insist=True).status == 0
 
 
 @operation(1.5, on="local", about="damage", needs_space=True)
@@ -114,15 +112,11 @@ def damage_journal(world: World, log: Log) -> None:
     if not os.path.exists(f"{log.path}/index.state"):
         return  # a log that was never opened has no other trace of its offsets, and is rightly refused
     done = lose_rows(world, log, world.pick(world.local(log).journals))
-    world.incident = Incident("journal", done, stops_readers=not world.repairs, stops_writers=not world.repairs)
+    world.incident = Incident("journal", done, stops_readers=False, stops_writers=False)
     audit(world)
-    if world.repairs:
-        meanwhile(world, log, "routine", world.pick([0, 0, 1, 2]))
+    meanwhile(world, log, "routine", world.pick([0, 0, 1, 2]))
     if not world.faults and world.logs.get(log.path) is log:
-        has_anchor = any(files.blocks(files.read(done.path)[0]))
-        if not world.repairs and (world.chance(0.5) or not has_anchor):
-            damage.put_back(world, done.path, done.saved)
-        elif not world.repairs or world.chance(0.3):
+        if world.chance(0.3):
             reindex(world, log)
         audit(world)
         cure(world, log)
@@ -153,7 +147,6 @@ def is_unused_table_file(root: str, path: str) -> bool:
 
 @operation(4, about="damage", needs_space=True)
 def damage_other_file(world: World, log: Log) -> None:
-    """Earlier releases repair nothing: their readers must not hide rows, and the file is then put back."""
     root = log.archive if own_archive(world, log) and world.chance(0.4) else log.path
     found = files_by_kind(root)
     kind = world.pick(found)
@@ -166,15 +159,15 @@ def damage_file(world: World, log: Log, root: str, kind: str, path: str) -> None
     done, earlier_logs = damage.inflict(world, path), list(world.logs.values())
     without_outages = [other for other in earlier_logs if not has_outages(other)]
     is_gone = done.how == "missing" and path == f"{log.path}/log.json"
-    stops_readers = not world.repairs or is_gone or kind == "record" or kind == "index" and done.how != "missing"
+    stops_readers = is_gone or kind == "record" or kind == "index" and done.how != "missing"
     world.incident = Incident(kind, done, stops_readers, stops_readers or kind == "table")
     if kind == "state":
         log.forget_state()
     if not world.incident.hides_archive:
         audit(world)
         situations = "routine" if root == log.path else "routine archive-incident"
-        meanwhile(world, log, situations, world.pick([0, 1, 2]) * world.repairs)
-    cured = world.repairs and not world.faults and world.logs.get(log.path) is log and cure_other_file(world, log, done)
+        meanwhile(world, log, situations, world.pick([0, 1, 2]))
+    cured = not world.faults and world.logs.get(log.path) is log and cure_other_file(world, log, done)
     if world.faults:
         return
     if kind == "index" and not cured:

@@ -18,7 +18,7 @@ from state import Log, World, row_id
 @operation(10, always=True, beside="watcher routine")
 def append(world: World, log: Log) -> None:
     options = store_option(world, log) + interval_option(world, "20ms", 0.1)
-    imports = world.variants.random() < 0.15 and world.shell.supports("sc-log append", "import")
+    imports = world.variants.random() < 0.15
     via = functools.partial(import_rows, world, log) if imports and not log.store else None
     run(world, f"sc-log append {log.path}{options}", batch(world), insist=True, via=via)
 
@@ -44,7 +44,7 @@ def import_rows(world: World, log: Log, append: Command) -> Result:
 
 
 def interval_option(world: World, interval: str, chance: float) -> str:
-    waits = world.shell.supports("sc-capture", "--commit-interval") and world.variants.random() < chance
+    waits = world.variants.random() < chance
     return f" --commit-interval={interval}" * waits
 
 
@@ -87,9 +87,8 @@ def capture(world: World, log: Log) -> None:
 
     resumes = not log.store and not causes.is_damaged(world, log) and log.tip in world.local(log).rows and world.chance(0.5)
     last = log.tip if resumes and row_id(log.tip.line) not in world.recovered else None
-    if world.shell.supports("sc-capture", "--log"):
-        options = store_option(world, log) + interval_option(world, "20ms", 0.5)
-        run(world, f"sc-log append {log.path}{options}", world.messages(3), insist=True, via=from_feed)
+    options = store_option(world, log) + interval_option(world, "20ms", 0.5)
+    run(world, f"sc-log append {log.path}{options}", world.messages(3), insist=True, via=from_feed)
 
 
 @operation(1)
@@ -112,8 +111,7 @@ def capture_and_recover(world: World, log: Log) -> None:
             log.aside &= log.stored_ids
         return result
 
-    if world.shell.supports("sc-capture", "--reply-stored"):
-        run(world, f"sc-log append {log.path}{store_option(world, log)}", world.messages(3), insist=True, via=through_side_file)
+    run(world, f"sc-log append {log.path}{store_option(world, log)}", world.messages(3), insist=True, via=through_side_file)
 
 
 def next_source(log: Log) -> int:
@@ -185,7 +183,7 @@ def record_retention(world: World, log: Log) -> None:
         + [("local", "--keep-local", value) for value in ("1h", "forever", "default")]
         + [("archive", "--keep-archive", value) for value in ("1d", "7d", "1K", "forever", "forever", "default")]
     )
-    if not world.shell.supports("sc-log migrate", option) or log.store and world.shell.kill_at:
+    if log.store and world.shell.kill_at:
         return
     if log.store and log.store.written > world.shell.now:
         return  # it would wait for the stopped clock
@@ -200,8 +198,7 @@ def record_retention(world: World, log: Log) -> None:
 
 @operation(0.7, on="local")
 def retire_or_revive(world: World, log: Log) -> None:
-    if world.shell.supports("sc-log retire"):
-        run(world, f"sc-log {'revive' if world.local(log).retired else 'retire'} {log.path}")
+    run(world, f"sc-log {'revive' if world.local(log).retired else 'retire'} {log.path}")
 
 
 @operation(3, about="damage", beside="leader watcher backup routine")
@@ -213,7 +210,7 @@ def trim(world: World, log: Log) -> None:
 
 @operation(0.5, about="damage", beside="backup")
 def table(world: World, log: Log) -> None:
-    infer = world.pick(["", " --infer", " --infer", " --no-infer"]) if world.shell.supports("sc-sql", "--infer") else ""
+    infer = world.pick(["", " --infer", " --infer", " --no-infer"])
     run(world, f"{sealing(world, log)}{archive_option(log)} --table{infer}")
 
 
@@ -235,7 +232,7 @@ def rename(world: World, log: Log) -> None:
     if archive and os.path.exists(archive) and world.chance(0.3):
         world.shell.sh(f"mv {archive} {os.path.dirname(archive)}/{name}")
         run(world, f"sc-seal {log.path}{archive_option(log)}")
-    elif archive and world.shell.supports("sc-seal", "--move-archive") and world.chance(0.4):
+    elif archive and world.chance(0.4):
         run(world, f"sc-seal {log.path}{archive_option(log)} --move-archive")
 
 

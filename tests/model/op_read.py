@@ -42,7 +42,7 @@ def check_merge(world: World) -> None:
 
 def inspect_archive(world: World, archive: files.ArchiveFiles) -> None:
     """sc-log verify and info agree with the model about an intact archive, and verify fails on a damaged one."""
-    if not archive.tip or world.incident or not world.shell.supports("sc-log info", "archive,"):
+    if not archive.tip or world.incident:
         return
     view, url = view_of_archive(archive), files.url(archive.path)
     world.shell.note(f"sc-log verify {url}; sc-log info {url}")
@@ -65,8 +65,7 @@ def inspect_archive(world: World, archive: files.ArchiveFiles) -> None:
 @operation(1)
 def read_and_verify(world: World, log: Log) -> None:
     inspect_archive(world, world.archive(log.archive))
-    if world.shell.supports("sc-catchup", "--names"):
-        check_merge(world)
+    check_merge(world)
     if not causes.damaged_rows(world, log):
         local = world.local(log).rows
         expect(world, f"sc-log read {log.path}", [row for row in log.history if row in local])
@@ -76,7 +75,7 @@ def read_and_verify(world: World, log: Log) -> None:
 
 def select(world: World, path: str, view: View) -> None:
     """SQL has the contract of any other reader."""
-    infer = " --infer" * (world.shell.supports("sc-sql", "--infer") and world.chance(0.5))
+    infer = " --infer" * world.chance(0.5)
     command = f"sc-sql {files.url(path)}{infer} 'FROM log ORDER BY litelink_offset'"
     world.shell.note(command)
     result = world.shell.query(command)
@@ -96,7 +95,7 @@ def query(world: World, log: Log) -> None:
         select(world, archive.path, view_of_archive(archive))
     else:
         select(world, log.path, view_of_log(world, log))
-    if (rows := readable(world, log)) and world.shell.supports("sc-catchup", "--latest") and world.chance(0.3):
+    if (rows := readable(world, log)) and world.chance(0.3):
         expect(world, f"sc-catchup {log.path} --latest null", rows[-1:])
         pipe = f"sc-catchup {log.path} | sc-sql - --format rows 'SELECT sc_offset, msg FROM log ORDER BY sc_offset'"
         expect(world, f'bash -o pipefail -c "{pipe}"', rows)
@@ -121,7 +120,7 @@ def subscribe(world: World, log: Log) -> None:
     if causes.damaged_rows(world, log):
         needs_deleted_rows = cursor.offset + 1 < world.local(log).floor
         server, client = "--replay-archive" * needs_deleted_rows, ""
-    named = world.shell.supports("sc-sub", "--name") and world.chance(0.3)
+    named = world.chance(0.3)
     child = world.shell.start(f"sc-serve {log.path} {server} --listen 127.0.0.1:0 --ready-fd 1".split())
     ready = read_until(child, "\n")
     if ready:
@@ -141,8 +140,6 @@ def subscribe(world: World, log: Log) -> None:
 @operation(4, about="damage", beside="routine")
 def consume(world: World, log: Log) -> None:
     """One cron job keeps its cursor, whichever log it is pointed at. After a refusal it starts again."""
-    if not world.shell.supports("sc-catchup", "--cursor"):
-        return
     program, local = world.pick(["sc-log read", "sc-catchup"]), world.local(log).rows
     command = f"{program} {log.path} --cursor job/cursor --exec cat --exec-rows 100"
     world.shell.sh("mkdir -p job")
@@ -172,7 +169,7 @@ def consume(world: World, log: Log) -> None:
 
 def fail_and_retire(world: World, log: Log) -> None:
     """A named job fails. The audit after this step finds no alarm, because the name is then retired."""
-    if world.full or world.read_only or not world.shell.supports("sc-log retire", "--consumer"):
+    if world.full or world.read_only:
         return
     job = f"sc-log read {log.path} --name trial --exec false"
     world.shell.note(job)
@@ -191,7 +188,7 @@ def fail_and_retire(world: World, log: Log) -> None:
 @operation(0.7)
 def consume_skipping(world: World, log: Log) -> None:
     """A job fails on one row, which goes to the skip file. It finishes all the others."""
-    if not (rows := readable(world, log)) or not world.shell.supports("sc-catchup", "--exec-skip"):
+    if not (rows := readable(world, log)):
         return
     poison = world.pick(rows)
     # The operator may have copied a message into the log twice, so only its offset identifies a row.

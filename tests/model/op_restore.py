@@ -35,11 +35,11 @@ def restore_beside(world: World, log: Log) -> None:
 
 @operation(2, needs_space=True, beside="archive-incident")
 def trial_restore(world: World, log: Log) -> None:
-    """Without --copy, as in earlier releases, it takes the archive over."""
+    """Without --copy, it takes the archive over."""
     if not (option := restorable(world, log)):
         return
     path = world.new_path(log.name)
-    if world.shell.supports("sc-log restore", "--copy") and world.chance(0.8):
+    if world.chance(0.8):
         if world.chance(0.3):
             path, option = world.new_path("trial"), f"{option}/{log.name}"
         option += " --copy"
@@ -47,17 +47,6 @@ def trial_restore(world: World, log: Log) -> None:
     if path in world.logs:
         audit_rows(world, world.logs[path])
     world.remove(path)
-
-
-def copy_while_appending(world: World, log: Log, path: str, appender: Appender) -> None:
-    """cp reaches the files in any order, and the appender does not wait for it."""
-    names = sorted(os.listdir(log.path))
-    world.random.shuffle(names)
-    cut, early = world.random.randint(1, len(names) - 1), log.copied_to(path)
-    world.shell.sh(f"mkdir {path}; cp -a {' '.join(f'{log.path}/{name}' for name in names[:cut])} {path}")
-    send(appender, batch(world))
-    world.shell.sh(f"cp -a {' '.join(f'{log.path}/{name}' for name in names[cut:])} {path}")
-    world.backups[path] = early if "journal" in names[:cut] else log.copied_to(path)
 
 
 def back_up(world: World, log: Log) -> str:
@@ -70,17 +59,14 @@ def back_up(world: World, log: Log) -> str:
         return path
     appender = Appender(world, f"sc-log append {log.path}")
     send(appender, batch(world))
-    if world.shell.supports("sc-log backup"):
-        run(world, f"sc-log backup {log.path} {path}")
-    elif appender.running:
-        copy_while_appending(world, log, path, appender)
+    run(world, f"sc-log backup {log.path} {path}")
     appender.stop()
     return path
 
 
 def put_back(world: World, log: Log, backup: Log) -> None:
     """With or without the documented step."""
-    documented = not log.store and world.shell.supports("sc-log restore", "--backup") and world.chance(0.6)
+    documented = not log.store and world.chance(0.6)
     path = f"{os.path.dirname(log.path)}/{backup.name}"
     archive = not backup.archive and backup.name == log.name and world.chance(0.7) and restorable(world, log) or ""
     world.remove(log.path)

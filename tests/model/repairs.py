@@ -52,7 +52,7 @@ class Repairs:
 
     def check(self, result: Result, hindered: bool) -> None:
         world, log = self.world, self.log
-        if result.killed or not world.repairs:
+        if result.killed:
             return
         archive = world.archive(self.path)
         if log.store and self.lacks_record and not causes.owns_archive(world, log):

@@ -13,8 +13,6 @@ Scenario = Callable[[World, Log], None]
 def expire_by_outdated_limit(world: World, log: Log) -> None:
     """A copy is put back that has every row and still owns the archive, so only its older limit is wrong."""
     job = f"sc-seal {log.path}{archive_option(log)}"
-    if not world.shell.supports("sc-log migrate", "--keep-archive"):
-        return
     world.shell.pass_time(1)  # two changes at one instant have no order
     run(world, f"sc-log migrate {log.path} --keep-archive 1d")
     feed_and_seal(world, log, world.pick([2, 3]))

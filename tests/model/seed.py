@@ -84,7 +84,7 @@ def set_up(world: World, plan: Plan, settings: Settings) -> None:
     if plan.s3:
         world.shell.start_s3()
     options = f" --store {world.new_store()}" if plan.replicated else ""
-    if "record_retention" in plan.enabled and world.shell.supports("sc-log create", "--keep-archive"):
+    if "record_retention" in plan.enabled:
         options += world.pick(["", "", " --keep-archive 1d", " --keep-archive 7d"])
     create(world, world.new_path("t"), world.new_place() if plan.archived else None, options)
 

@@ -13,7 +13,6 @@ import sys
 import time
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
-from functools import cache
 from pathlib import Path
 
 TESTS = Path(__file__).resolve().parent.parent
@@ -112,18 +111,10 @@ def describe(message: dict) -> str:
     return text.strip(":; ") + (f" ({message['why']})" if "why" in message else "")
 
 
-@cache
-def help_text(programs: Path, name: str) -> str:
-    program, *subcommand = name.split()
-    done = subprocess.run([programs / program, *subcommand, "--help"], capture_output=True, text=True, check=False)
-    return done.stdout if done.returncode == 0 else ""
-
-
 class Shell:
     """The environment of one seed."""
 
     def __init__(self, programs: Path) -> None:
-        self.programs = programs
         self.script: list[str] = []
         self.children: dict[subprocess.Popen, float] = {}  # and when each was started
         self.servers: set[subprocess.Popen] = set()  # the children that only respond to others
@@ -174,10 +165,6 @@ class Shell:
         with open(os.open("clock", os.O_WRONLY | os.O_CREAT, 0o644), "wb") as file:  # not truncated: programs have it mapped
             file.write(struct.pack("qqq", self.now * 10**6, 0, uptime * 10**6))
         self.note(f"LD_PRELOAD= clock {self.now} {uptime}")
-
-    def supports(self, name: str, option: str = "--help") -> bool:
-        """Earlier releases lack some subcommands and options."""
-        return f" {option} " in help_text(self.programs, name)
 
     def sh(self, text: str) -> None:
         """Something that the operator does without sc. It must succeed."""

@@ -245,8 +245,6 @@ class World:
         self.recovered: set[str] = set()  # the ids of messages from a side file, which do not move a resume cursor
         self.aside_again: set[Row] = set()  # recovered rows whose messages the operator was advised to delete
         self.s3 = self.s3_stores = self.may_mount = self.may_switch_user = False
-        self.repairs = shell.supports("sc-seal", "--scrub")  # earlier releases promise no repair
-        self.keeps_aside = shell.supports("sc-log check", "--levels")  # nor a copy of set-aside messages
 
     @property
     def full(self) -> bool:
