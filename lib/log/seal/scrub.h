@@ -7,7 +7,7 @@
  * Owns      nothing. The position is kept in a file; if that is lost or damaged, a new pass begins.
  * Units     sizes in bytes; times in us since 1970 UTC.
  * Safety    the thread of the log's handle, under the seal lock except for sc_scrub_verified_us.
- * Source    man/sc-seal.1, "Scrubbing".
+ * Source    man/sc-seal.1, --scrub.
  *
  * scrub-local.state and scrub-archive.state hold struct sc_scrub_state as 8-byte numbers, and a hash.
  */
