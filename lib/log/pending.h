@@ -6,7 +6,7 @@
  *
  * Errors    none: without the lock, readers do not wait.
  * Safety    any thread and process. LOG is the path of a log.
- * Source    man/sc.7, "The commit interval".
+ * Source    man/sc.7, --commit-interval.
  */
 #ifndef SC_LOG_PENDING_H
 #define SC_LOG_PENDING_H
