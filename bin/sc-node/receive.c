@@ -68,6 +68,12 @@ static int check(struct node_opts *o, struct sc_err *err)
 	return 0;
 }
 
+static void report_discarded(uint64_t count)
+{
+	sc_say(SC_ERROR, "%llu %s lost because --exec failed without --on-fail",
+	       (unsigned long long)count, count == 1 ? "message was" : "messages were");
+}
+
 static int run_listener(const void *given, bool publishes, char *const *operands,
 			struct sc_err *err)
 {
@@ -98,6 +104,8 @@ static int run_listener(const void *given, bool publishes, char *const *operands
 	if (rc == 0) {
 		rc = report_result(sc_hub_listen(&o.hub, &o.listener, &result, err), &result, err);
 		sc_say(SC_INFO, "%lld messages finished", (long long)result.finished);
+		if (result.discarded)
+			report_discarded(result.discarded);
 	}
 	for (size_t i = 0; i <= o.also.count; i++)
 		sc_words_free(words[i]);

@@ -64,6 +64,17 @@ reports() {
 	[[ ${lines[*]} == '2 3 4' ]]
 }
 
+@test "a failing command names --on-fail once, and counts its losses" {
+	broker
+	queue 5
+	run -1 sc-node sub jobs --endpoint w --exec 'exit 2' --count 3 --timeout 1m
+	[[ ${lines[0]} == *'is lost'*'add --on-fail' && ${lines[1]} == *'status 2' && ${lines[-1]} == *'3 messages were lost'* ]]
+	sc-node ctl subscribe failures failed
+	run -1 sc-node sub jobs --endpoint w --exec 'exit 2' --on-fail 'failed jobs' --count 2 --timeout 1m
+	[[ $output != *lost* ]]
+	prints <(seq 4 5) sc-node sub failed --endpoint failures --format data --count 2 --timeout 1m
+}
+
 @test "a working command survives status 127 for one job, but not for two in a row" {
 	broker
 	queue 7

@@ -56,6 +56,7 @@ struct sc_hub_result {
 	uint64_t unpublished, first_line; /* read and not acknowledged, from this line on (0 = none) */
 	int64_t finished;                 /* messages that were received and processed */
 	uint64_t lost;                    /* received and not processed */
+	uint64_t discarded;               /* their command failed, without --on-fail */
 };
 
 /* SC_E_DATA if MSG exceeds message_max. */

@@ -59,9 +59,14 @@ static void on_child_end(void *arg, const struct sc_child_end *end)
 		if (stops)
 			sc_err_next(&err, "%scorrect --exec and start again",
 				    lost ? "its message is lost; " : "");
+		else if (!l->on_fail.channel && !h->result->discarded)
+			sc_err_next(&err,
+				    "its message is lost; to keep such messages, add --on-fail");
 		sc_hub_command_failed(h, l->exec, &err);
 		if (l->on_fail.channel)
 			publish_failed(h, &l->on_fail);
+		else
+			h->result->discarded++;
 	}
 	sc_child_free(h->child);
 	h->child = NULL;
