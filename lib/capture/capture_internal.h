@@ -95,12 +95,13 @@ struct sc_feed_stream {
 	bool may_be_document, has_length;
 	struct sc_timer *hold_timer;
 	char last_name[SC_SSE_NAME]; /* of an event of any response; empty before the first */
-	bool warned_names;
+	bool checked_names;
 };
 
 struct sc_feed_command {
 	struct sc_child *child;
 	int output_fd;     /* open with `child`, so that the status is known when the output ends */
+	int lifeline[2];   /* open with `child`; a pipe that signals it when this process dies */
 	struct sc_err end; /* code 0 unless it has ended by itself */
 	bool has_succeeded, cannot_run;
 };
@@ -171,7 +172,7 @@ struct sc_feed_rules {
 struct sc_feed_sequence {
 	struct sc_table keys;
 	int64_t warning_due_us;
-	bool warned_full;
+	bool warned_near, warned_full;
 	bool noted;         /* the current message has left a note */
 	bool found;         /* a number, since rules.c last cleared this */
 	struct sc_err stop; /* for --on-gap exit, once the message is printed; code 0: none */

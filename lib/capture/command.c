@@ -40,6 +40,8 @@ void sc_feed_command_stop(struct sc_feed_connection *c)
 	sc_child_free(command->child);
 	command->child = NULL;
 	sc_close(&command->output_fd);
+	sc_close(&command->lifeline[0]);
+	sc_close(&command->lifeline[1]);
 }
 
 static void on_exit_of_command(void *arg, const struct sc_child_end *end)
@@ -76,6 +78,22 @@ static int watch_hangup(struct sc_pipe *pipe, struct sc_err *err)
 	return sc_loop_signal(pipe->loop, SIGHUP, on_hangup, pipe, err);
 }
 
+/*
+ * When one end of a pipe closes, the kernel signals the owner of the other (O_ASYNC in fcntl(2)).
+ * We hold both, so our death ends the whole group. PR_SET_PDEATHSIG would reach only the shell.
+ * If this fails, the command still ends at its next write.
+ */
+static void attach_lifeline(struct sc_feed_command *command)
+{
+	if (pipe2(command->lifeline, O_CLOEXEC) < 0)
+		return;
+	for (size_t i = 0; i < SC_COUNT(command->lifeline); i++) {
+		(void)fcntl(command->lifeline[i], F_SETOWN, -sc_child_pid(command->child));
+		(void)fcntl(command->lifeline[i], F_SETSIG, SIGTERM);
+		(void)fcntl(command->lifeline[i], F_SETFL, O_ASYNC);
+	}
+}
+
 int sc_feed_command_start(struct sc_feed_connection *c, struct sc_child_options options,
 			  struct sc_err *err)
 {
@@ -88,7 +106,7 @@ int sc_feed_command_start(struct sc_feed_connection *c, struct sc_child_options 
 	if (pipe2(ends, O_CLOEXEC) < 0)
 		return sc_err_sys(err, SC_E_IO, errno, "cannot create a pipe for " OPTION);
 	(void)sc_set_nonblock(ends[0], true);
-	*command = (struct sc_feed_command){ .output_fd = ends[1] };
+	*command = (struct sc_feed_command){ .output_fd = ends[1], .lifeline = { -1, -1 } };
 	options.output_max = 0;
 	options.output_fd = &command->output_fd;
 	rc = sc_child_start(c->pipe->loop, &options, on_exit_of_command, c, &command->child, err);
@@ -97,6 +115,7 @@ int sc_feed_command_start(struct sc_feed_connection *c, struct sc_child_options 
 		close(ends[1]);
 		return rc;
 	}
+	attach_lifeline(command);
 	sc_client_read_pipe(c->client, ends[0], OPTION);
 	return 0;
 }

@@ -62,7 +62,8 @@ void sc_feed_rows_explain(void *arg)
 		c->o->events.say(
 			SC_NOTICE, "\"event\":\"no_messages\"",
 			"the command has printed no line; if it buffers its output, run it "
-			"with stdbuf -oL");
+			"with stdbuf -oL; if it is a pipeline, bash -o pipefail -c reports a "
+			"failure of any part");
 	else if (c->active->stream.sse.has_stray_lines)
 		c->o->events.say(
 			SC_NOTICE, "\"event\":\"no_messages\"",

@@ -17,6 +17,7 @@
 
 #define TRIED "cannot check the sequence"
 #define KEYS_MAX 100000
+#define KEYS_NEAR 80000
 #define KEY_BYTES_MAX 256
 #define WARNING_INTERVAL_US 10000000
 #define STOP_FILE SC_STATUS_DIR "/sequence"
@@ -219,6 +220,12 @@ static int add_baseline(struct sc_capture *c, const struct position *p, struct s
 				"--sequence has 100000 keys and does not check further ones");
 		s->warned_full = true;
 		return 0;
+	}
+	if (s->keys.count >= KEYS_NEAR && !s->warned_near) {
+		s->warned_near = true;
+		sc_pipe_warning(c,
+				"--sequence has over 80000 of the 100000 keys that it can check; "
+				"let it return null for messages that need no check");
 	}
 	b = new_baseline(c, c->rules.running, p->key);
 	if (!b)

@@ -99,18 +99,24 @@ static int wrap_event(struct sc_feed_connection *c, struct sc_sse_event *event, 
 	return 0;
 }
 
-/* While all events have one name, nothing is lost, so only a user at a terminal hears of it. */
+/* An unattended job is warned only in its log's first run, and only if the names differ. */
 static void warn_of_names(struct sc_feed_connection *c, const char *given)
 {
 	struct sc_feed_stream *s = &c->stream;
+	const struct sc_feed_writer *writer = c->capture->writer;
 	const char *name = given[0] ? given : "message";
+	const bool is_second_name = s->last_name[0];
+	bool warns;
 
-	if (s->warned_names || strcmp(name, s->last_name) == 0)
+	if (s->checked_names || strcmp(name, s->last_name) == 0)
 		return;
-	s->warned_names = s->last_name[0] ||
-			  (strcmp(name, "message") != 0 && isatty(STDERR_FILENO));
+	if (isatty(STDERR_FILENO))
+		warns = is_second_name || strcmp(name, "message") != 0;
+	else
+		warns = is_second_name && writer && sc_feed_writer_has_new_log(writer);
+	s->checked_names = warns || is_second_name;
 	snprintf(s->last_name, sizeof(s->last_name), "%s", name);
-	if (s->warned_names)
+	if (warns)
 		sc_pipe_warning(c->pipe,
 				"the feed names its events, but only their data is recorded; "
 				"add --envelope to keep the names");
@@ -178,8 +184,11 @@ static bool begins_document(struct sc_span line)
 {
 	const char first = sc_json_trim(line).data[0];
 	struct sc_json value;
+	struct sc_err why;
 
-	return (first == '{' || first == '[') && sc_json_scan(line, &value, NULL) < 0;
+	if ((first != '{' && first != '[') || sc_json_scan(line, &value, &why) == 0)
+		return false;
+	return why.first == line.len; /* the position of the syntax error */
 }
 
 static int hold_document(struct sc_feed_connection *c, struct sc_span line, struct sc_err *err)

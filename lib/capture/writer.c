@@ -21,7 +21,7 @@ struct sc_feed_writer {
 	int pipe[2], ready_fd;
 	pthread_t thread;
 	bool running;
-	atomic_bool ready;
+	atomic_bool ready, has_new_log;
 	bool announced; /* `ready` was called */
 	/* The thread's, until it is joined. */
 	struct sc_appender appender;
@@ -51,6 +51,7 @@ static int append(struct sc_feed_writer *w, struct sc_intake_options *in)
 	in->if_next = w->o.exclusive ? state.next_offset : 0;
 	pending_fd = sc_pending_announce(w->o.store.path, w->o.has_arrivals ? w->o.pending_ms : 0);
 	sc_ledger_start(&w->ledger);
+	w->has_new_log = !state.last_offset;
 	w->ready = true;
 	(void)eventfd_write(w->ready_fd, 1);
 	rc = sc_intake_run(&w->appender.log, in, &w->result, &w->err);
@@ -148,6 +149,11 @@ int sc_feed_writer_start(struct sc_loop *loop, const struct sc_feed_writer_optio
 int sc_feed_writer_fd(const struct sc_feed_writer *w)
 {
 	return w->pipe[1];
+}
+
+bool sc_feed_writer_has_new_log(const struct sc_feed_writer *w)
+{
+	return w->has_new_log;
 }
 
 uint64_t sc_feed_writer_refused(const struct sc_feed_writer *w)

@@ -59,6 +59,19 @@ record() { sc-capture --retry-wait 10ms --for 60s --source-cmd "$@"; }
 	prints <(printf '1\n1\n') sc-log read t --payload
 }
 
+@test "the process group ends even if the capture is killed" {
+	start capture sc-capture --source-cmd 'echo $$; sleep 600 | cat'
+	wait_for lines capture.out 1
+	stop capture KILL
+	wait_for group_gone "$(<capture.out)"
+}
+
+@test "a pipeline that hides its failure is reported, with advice that reveals it" {
+	run -0 record './typo | cat' --exit-on-close 1000
+	[[ $output == *'printed no line'*'bash -o pipefail -c'* ]]
+	run -78 record "bash -o pipefail -c './typo | cat'"
+}
+
 @test "what a command leaves running ends with it" {
 	group=$(record 'sleep 600 & echo $$' --exit-on-close 1000)
 	wait_for group_gone "$group"

@@ -191,6 +191,14 @@ interleaved() { # three keys, with numbers above 2^53
 	[[ $(<errors) == *'100000 keys'* && $(wc -l <errors) == 1 ]]
 }
 
+@test "--sequence warns once before it runs out of keys" {
+	set -- --source-cmd 'seq 80002' --exit-on-close 1000 --sequence
+	sc-capture "$@" '{key: ., last: 1}' >/dev/null 2>errors
+	[[ $(<errors) == *'80000 of the 100000 keys'*null* && $(wc -l <errors) == 1 ]]
+	sc-capture "$@" 'if . > 9 then null else {key: ., last: 1} end' >/dev/null 2>errors
+	[[ ! -s errors ]]
+}
+
 @test "the first reconnect after a connection of 5 seconds is immediate, and the next is not" {
 	feed text 1 run 'sleep 5.1' cut next cut next text 2
 	sc-capture -q "$url" -n 2 --events 3 3>events

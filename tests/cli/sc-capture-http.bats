@@ -172,6 +172,10 @@ while True:
 	[[ $output == 1 ]]
 	run -0 capture -n 3 --log t
 	[[ ${#lines[@]} == 1 && $output == *'add --envelope'* ]]
+	run -0 capture -n 3 --log t
+	[[ -z $output ]]
+	run -0 capture -n 3
+	[[ ${lines[*]} == '1 7 7' ]]
 	run -0 capture -n 3 --envelope --map .event
 	[[ ${lines[*]} == '"message" "add" "delete"' ]]
 	run -0 capture -n 3 --envelope --map .data
@@ -267,13 +271,23 @@ while True:
 	[[ ${lines[*]} == *'cut"} [1] [2]' ]]
 }
 
-@test "lines that cannot be a document do not wait for the end of the response" {
-	printf %s "${ok}application/x-ndjson"$'\r\nContent-Length: 999'"$end"$'[INFO] hi\n{"a":1}\r\n{"a":2}\n' >response
+capture_unfinished() { # BODY
+	printf %s "${ok}application/x-ndjson"$'\r\nContent-Length: 999'"$end$1" >response
 	start server socat -d -d -U TCP-LISTEN:0,bind=127.0.0.1 OPEN:response,ignoreeof
 	wait_for grep 'listening on' server.err
 	start capture sc-capture "http://127.0.0.1:$(sed -n 's/.*listening on .*://p' server.err)/" --header 'Accept: application/x-ndjson'
+}
+
+@test "lines that cannot be a document do not wait for the end of the response" {
+	capture_unfinished $'[1,\n{"a":1}\r\n{"a":2}\n'
 	wait_for lines capture.out 3
-	[[ $(paste -sd ' ' capture.out) == '{"$text":"[INFO] hi"} {"a":1} {"a":2}' ]]
+	[[ $(paste -sd ' ' capture.out) == '{"$text":"[1,"} {"a":1} {"a":2}' ]]
+}
+
+@test "plain text that begins with a bracket does not wait" {
+	capture_unfinished $'[INFO] hi\n'
+	wait_for lines capture.out 1
+	[[ $(<capture.out) == '{"$text":"[INFO] hi"}' ]]
 }
 
 @test "JSON Lines with the type of an event stream are recorded, and other lines are reported" {
