@@ -24,6 +24,20 @@ teardown() { sc_teardown; }
 	[[ -z $output ]]
 }
 
+@test "a job whose log already has such rows is warned only at a terminal" {
+	printf '[1700000000,20.5]\n[1700000001,20.6]\n' >in
+	run -0 sc-log append -q t <in
+	[[ $output == *--pairs* ]]
+	run -0 sc-log append -q t <in
+	[[ -z $output ]]
+	run -0 sc-log append -q t <<<$'[1700000002,21]\n[1700000003,20.6]'
+	[[ -z $output ]]
+	run -0 script -qec 'sc-log append -q t <in' /dev/null </dev/null
+	[[ $output == *--pairs* ]]
+	run -0 sc-log append -q t <<<'[1,{"a":1}]'
+	[[ $output == *--pairs* ]]
+}
+
 @test "every program recognizes the output of --times" {
 	sc-log read t --times >in
 	run -0 sc-log append -q --create --evolve nested <in

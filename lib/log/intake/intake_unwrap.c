@@ -1,8 +1,10 @@
 /* intake_unwrap.c: decides whether a line is a row, or a row with its offset and time. */
 #include <ctype.h>
 #include <stdio.h>
+#include <unistd.h>
 
 #include "log/intake/intake_internal.h"
+#include "log/reader.h"
 
 #define TRIED "cannot append"
 #define QUOTED_BYTES 80
@@ -14,6 +16,30 @@ static bool is_import(enum sc_line_form form, const struct sc_line_parts *parts)
 
 	return form == SC_LINE_TRIPLE && !parts->offset &&
 	       sc_intake_parse_time(parts, &us, &ignored) == 0;
+}
+
+/* Whether the message of the log's last row has the same FORM as PARTS, and both or neither an object. */
+static bool resembles_last_row(struct sc_log *log, enum sc_line_form form,
+			       const struct sc_line_parts *parts)
+{
+	struct sc_reader *reader = NULL;
+	struct sc_log_state state;
+	struct sc_line_parts last;
+	struct sc_err ignored;
+	struct sc_line line;
+	struct sc_run run;
+	bool resembles = false;
+
+	if (sc_log_state(log, &state, &ignored) < 0 ||
+	    sc_reader_open(log, state.last_offset, &reader, &ignored) < 0)
+		return false;
+	if (sc_reader_next(reader, 1, &run, &ignored) == 1 &&
+	    sc_line_parse(sc_span_split(&run.lines, '\n'), true, &line))
+		resembles = sc_line_recognize(line.msg, &last) == form &&
+			    (last.msg.kind == SC_JSON_OBJECT) ==
+				    (parts->msg.kind == SC_JSON_OBJECT);
+	sc_reader_close(reader);
+	return resembles;
 }
 
 /*
@@ -41,6 +67,10 @@ static void warn_if_nested(struct sc_intake *in, struct sc_span text, uint64_t n
 	}
 	if (form != SC_LINE_PAIR && form != SC_LINE_TIMED)
 		return;
+	if (number == 1 && !isatty(STDERR_FILENO) && resembles_last_row(*in->log, form, &parts)) {
+		in->warned_nested = true; /* in the job's first run */
+		return;
+	}
 	if (number == 1)
 		in->first_pair = parts.offset;
 	is_consecutive = in->first_pair && parts.offset == in->first_pair + 1;
