@@ -235,6 +235,15 @@ static struct files group_files(const struct sc_sql_view *view, struct sc_sql_pa
 	return files;
 }
 
+/* Whether DuckDB may ask a scan of Parquet files for parts of a struct. */
+static bool takes_single_members(const struct sc_sql_view *view)
+{
+	for (size_t i = 0; i < view->columns->count; i++)
+		if (view->columns->fields[i].type == SC_ICEBERG_STRUCT)
+			return !sc_duckdb_is_version_1();
+	return false;
+}
+
 static void put_scan(const struct sc_sql_view *view, struct files files, const char *filter,
 		     struct sc_db_text *text)
 {
@@ -284,7 +293,24 @@ static struct files leading_alike(const struct sc_sql_view *view, struct files f
 	while (alike.end < files.end && shape_of(view, alike.first) &&
 	       shape_of(view, alike.end) == alike.first->shape)
 		alike.end++;
+	for (const struct sc_sql_part *part = alike.first; part < alike.end; part++)
+		alike.retyped |= part->retyped;
 	return alike;
+}
+
+/* With a schema, DuckDB 2.0 takes single members from wrong positions. This has it read whole structs. */
+static void put_whole_columns(const struct sc_columns *columns, struct sc_db_text *text)
+{
+	sc_db_putf(text, "SELECT ");
+	for (size_t i = 0; i < columns->count; i++) {
+		const bool is_struct = columns->fields[i].type == SC_ICEBERG_STRUCT;
+
+		sc_db_putf(text, "%s", is_struct ? "[" : "");
+		sc_db_put_name(text, columns->fields[i].name);
+		sc_db_putf(text, "%s AS ", is_struct ? "][1]" : "");
+		sc_db_put_name(text, columns->fields[i].name);
+		sc_db_putf(text, ", ");
+	}
 }
 
 /* Appends one branch for the files from part FIRST on. Returns the index after them. */
@@ -292,10 +318,12 @@ static size_t put_files(const struct sc_sql_view *view, struct sc_db_text *text,
 {
 	struct files files = group_files(view, &view->parts[first]);
 	const char *filter = view->narrow ? view->narrow->filter : NULL;
+	const bool may_differ = files.may_lack_fields || files.retyped;
 	duckdb_prepared_statement scan = NULL;
 
-	if (view->narrow && files.may_lack_fields) {
+	if (may_differ && (view->narrow || takes_single_members(view)))
 		files = leading_alike(view, files);
+	if (may_differ && view->narrow) {
 		scan = prepare_scan(view, files, filter);
 		if (!scan) { /* they lack a member of the filter */
 			filter = NULL;
@@ -303,6 +331,8 @@ static size_t put_files(const struct sc_sql_view *view, struct sc_db_text *text,
 		}
 	}
 	sc_db_putf(text, UNION);
+	if (files.retyped && takes_single_members(view)) /* such a view is never narrowed */
+		put_whole_columns(view->columns, text);
 	sc_sql_view_put_select(view, scan, text);
 	put_scan(view, files, filter, text);
 	sc_duckdb.destroy_prepare(&scan);

@@ -134,3 +134,20 @@ has_rows() { # LOCATION PARQUET_FILES
 	has_rows t 2
 	[[ $(count_files t) == 2 ]]
 }
+
+@test "any statement can use a member that older files lack, or have only as null" {
+	local query script=''
+
+	for query in 'd.a FROM log WHERE d.b = 5 OR d.a = 1' 'count(*) FROM log WHERE d.e.f::DOUBLE = 1' \
+		'd.c, d.z, d.b, d.e.f FROM log' 'd.a FROM log WHERE d.z::DOUBLE > 0' 'd FROM log WHERE d.e IS NULL'; do
+		script+="SELECT $query; CREATE OR REPLACE TABLE x AS SELECT $query; FROM x;"
+	done
+	for z in 0 null; do
+		for d in '{"a":1,"c":"x","z":'$z'}' null '{"a":2,"b":5,"c":"y"}' '{"a":3,"b":6,"e":{"f":1},"z":4}'; do
+			sc-log append -q --create "log-$z" <<<"{\"d\":$d}"
+			sc-seal -q "log-$z" --force --table --infer
+		done
+		sc-log read "log-$z" | sc-sql --infer - "$script" >expected
+		prints expected sc-sql --infer "log-$z" "$script"
+	done
+}
