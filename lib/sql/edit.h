@@ -93,6 +93,11 @@ bool sc_edit_is_group_key(const struct sc_edit *e, size_t at);
 bool sc_edit_is_lambda_parameter(const struct sc_edit *e, size_t at);
 /* Whether the token, which follows an item of FROM, is its alias. */
 bool sc_edit_is_table_alias(const struct sc_edit *e, size_t at);
+bool sc_edit_is_in_aggregate(struct sc_edit *e, size_t at);
+/* Whether the list at NAMES renames every column of the query at QUERY, which may be 0. */
+bool sc_edit_renames_all(const struct sc_edit *e, size_t names, size_t query);
+/* The first clause in [AT, END) that begins with one of WORDS, or END. */
+size_t sc_edit_find_clause(const struct sc_edit *e, size_t at, size_t end, const char *words);
 /* The AND of the BETWEEN at AT, or 0 if a CASE in the lower bound may have another. */
 size_t sc_edit_find_and(const struct sc_edit *e, size_t at);
 /* The name of the table, view or macro in a CREATE or INSERT statement, or 0. */
@@ -131,6 +136,8 @@ enum sc_short sc_short_at(const struct sc_edit *e, size_t at);
 void sc_short_expand(struct sc_edit *e, size_t at, size_t table);
 /* Warns that the name at AT has become the column and not what the user has defined, or the reverse. */
 void sc_short_warn_contested(struct sc_edit *e, size_t at, bool is_alias);
+/* Warns that its value may come from another column with the name of its source. */
+void sc_short_warn_shadowed(struct sc_edit *e, size_t at);
 /* Makes it a column of the FROM item in the tokens FIRST to LAST, whose name is token ALIAS or 0. */
 void sc_short_add_column(struct sc_edit *e, enum sc_short which, size_t first, size_t last, size_t alias);
 /* The last change: lets comparisons of sc_time skip Parquet data. */

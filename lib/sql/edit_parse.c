@@ -278,3 +278,44 @@ bool sc_edit_next_statement(struct sc_edit *e)
 	e->trials = 0;
 	return e->first < e->end;
 }
+
+bool sc_edit_is_in_aggregate(struct sc_edit *e, size_t at)
+{
+	for (size_t open = e->tokens[at].parent; open != e->tokens[at].query;
+	     open = e->tokens[open].parent) {
+		const struct sc_sql_token *name = &e->tokens[open - 1].text;
+
+		if (sc_edit_is(e, e->tokens[open].pair + 1, "OVER"))
+			continue; /* a window's arguments are computed after grouping */
+		if (sc_edit_is(e, open - 1, "FILTER GROUP"))
+			return true;
+		if (name->kind == SC_SQL_NAME &&
+		    sc_sql_is_listed(e->sql, SC_SQL_AGGREGATES, name->inner))
+			return true;
+	}
+	return false;
+}
+
+bool sc_edit_renames_all(const struct sc_edit *e, size_t names, size_t query)
+{
+	size_t left = (e->tokens[names].pair - names) / 2, at = query + 1;
+
+	if (!query || !sc_edit_is(e, at, "SELECT"))
+		return false;
+	for (at++; at < e->tokens[query].pair && !e->tokens[at].opens_clause;
+	     at = sc_edit_skip(e, at)) {
+		bool is_star = sc_edit_is(e, at, "* COLUMNS") &&
+			       sc_edit_is(e, at - 1, "SELECT DISTINCT , .");
+
+		if (is_star || (sc_edit_is(e, at, ",") && --left == 0))
+			return false;
+	}
+	return true;
+}
+
+size_t sc_edit_find_clause(const struct sc_edit *e, size_t at, size_t end, const char *words)
+{
+	while (at < end && !(e->tokens[at].opens_clause && sc_edit_is(e, at, words)))
+		at = sc_edit_skip(e, at);
+	return at < end ? at : end;
+}

@@ -7,6 +7,7 @@
 
 #include "base/sys.h"
 #include "json/strings.h"
+#include "sql/json_case.h"
 #include "sql/rounding.h"
 #include "table/infer.h"
 
@@ -494,6 +495,15 @@ static void check_rounding(struct check *c, const struct finding *f, const struc
 	report(c, &warning, false);
 }
 
+static void check_json_case(struct check *c, const struct finding *f)
+{
+	const struct sc_rounding path = sc_rounding_locate(&c->trace, f->last, f->path, f->depth);
+	struct sc_err warning;
+
+	if (c->log && sc_json_case_differs(c->log, &path, f->depth, &warning))
+		report(c, &warning, false);
+}
+
 static void check_index(struct check *c, const struct finding *f)
 {
 	const struct sc_edit *e = &c->trace.script;
@@ -531,8 +541,10 @@ static void check_expression(struct check *c, size_t last)
 		check_case(c, &f);
 	if (c->inferred && f.column->type == SC_COL_STRUCT && sc_edit_is(e, last + 1, "-> ->>"))
 		check_generated_name(c, &f);
-	if (f.column == f.value.column)
+	if (f.column == f.value.column) {
 		check_rounding(c, &f, c->trace.schema);
+		check_json_case(c, &f);
+	}
 	if (f.column->type == SC_COL_LIST)
 		check_index(c, &f);
 	if (f.column->type == SC_COL_STRING)
@@ -553,8 +565,10 @@ static void check_msg(struct check *c, const char *view, const struct sc_schema 
 		return;
 	if (sc_trace_open(&c->trace, c->sql, view, only_msg))
 		for (size_t at = 1; at < c->trace.script.end; at++)
-			if (sc_trace_value(&c->trace, at).column)
+			if (sc_trace_value(&c->trace, at).column) {
 				check_rounding(c, &(struct finding){ .last = at }, schema);
+				check_json_case(c, &(struct finding){ .last = at });
+			}
 	sc_trace_close(&c->trace);
 	sc_schema_free(only_msg);
 }

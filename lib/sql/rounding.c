@@ -163,11 +163,9 @@ static void add_selector(struct sc_rounding *r, struct sc_sql_token token)
 	}
 }
 
-/* Extends R over the JSON operators that are applied to it. False if there is none. */
-static bool add_extraction(const struct sc_edit *e, struct sc_rounding *r)
+/* Extends R over the JSON operators that are applied to it. */
+static void add_extraction(const struct sc_edit *e, struct sc_rounding *r)
 {
-	const size_t last = r->last;
-
 	for (;;) {
 		/* For |>, see arrows.c. */
 		bool is_own = sc_edit_is(e, r->last + 1, "|") && sc_edit_is(e, r->last + 2, ">");
@@ -183,16 +181,15 @@ static bool add_extraction(const struct sc_edit *e, struct sc_rounding *r)
 		r->first -= 2;
 		r->last += 3;
 	}
-	return r->last != last;
 }
 
-bool sc_rounding_find(struct sc_trace *t, size_t last, const struct sc_column *const *path,
-		      size_t depth, struct sc_rounding *ret_rounding)
+struct sc_rounding sc_rounding_locate(struct sc_trace *t, size_t last,
+				      const struct sc_column *const *path, size_t depth)
 {
 	const struct sc_edit *e = &t->script;
 	const struct sc_traced value = sc_trace_value(t, last);
 	struct sc_rounding r = { .first = value.first, .last = last };
-	bool is_element = depth > 1 && path[depth - 2]->type == SC_COL_LIST, extracts;
+	bool is_element = depth > 1 && path[depth - 2]->type == SC_COL_LIST;
 	uint64_t index;
 
 	for (size_t i = 0; i < depth; i++)
@@ -204,8 +201,17 @@ bool sc_rounding_find(struct sc_trace *t, size_t last, const struct sc_column *c
 	for (size_t at = value.json_end + 1; value.json_end >= value.first && at <= last; at++)
 		if (e->tokens[at].text.kind != SC_SQL_SYMBOL)
 			add_selector(&r, e->tokens[at].text);
-	extracts = add_extraction(e, &r);
-	if (depth && !extracts && value.column->type != SC_COL_STRING)
+	add_extraction(e, &r);
+	return r;
+}
+
+bool sc_rounding_find(struct sc_trace *t, size_t last, const struct sc_column *const *path,
+		      size_t depth, struct sc_rounding *ret_rounding)
+{
+	struct sc_rounding r = sc_rounding_locate(t, last, path, depth);
+	const bool extracts = r.last != last;
+
+	if (depth && !extracts && sc_trace_value(t, last).column->type != SC_COL_STRING)
 		return false; /* a json field has its own warning */
 	r.decimals = equated_decimals(t, r.first, r.last);
 	if (extracts && r.decimals == NO_ROUNDING)

@@ -28,6 +28,9 @@ struct sc_rounding {
  */
 bool sc_rounding_find(struct sc_trace *trace, size_t last, const struct sc_column *const *path, size_t depth,
 		      struct sc_rounding *ret_rounding);
+/* The same expression, whatever the script does with it, without `decimals`. */
+struct sc_rounding sc_rounding_locate(struct sc_trace *trace, size_t last, const struct sc_column *const *path,
+				      size_t depth);
 
 /* rounding_rows.c: whether that changes a value, according to SCHEMA and the rows of LOG. Both may be NULL. */
 bool sc_rounding_changes_values(const struct sc_rounding *rounding, const struct sc_schema *schema,

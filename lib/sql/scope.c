@@ -14,6 +14,8 @@
 #define SOURCE(which) (1U << (SC_SHORT_COUNT + (which)))
 /* The source, selected by its name. Plain SQL has no short name there, so any real one comes first. */
 #define COPIED(which) (1U << (2 * SC_SHORT_COUNT + (which)))
+/* DuckDB finds such a copy before a log's source. Only a warning depends on it. */
+#define SHADOWED(which) (1U << (3 * SC_SHORT_COUNT + (which)))
 #define ANY_SOURCE(which) (SOURCE(which) | COPIED(which))
 #define SOURCES (ANY_SOURCE(SC_SHORT_TIME) | ANY_SOURCE(SC_SHORT_OFFSET))
 
@@ -28,7 +30,8 @@ struct table {
 struct tables {
 	struct table *items;
 	size_t count, capacity;
-	unsigned matched; /* the columns that USING or NATURAL has merged */
+	unsigned matched;  /* the columns that USING or NATURAL has merged */
+	unsigned shadowed; /* by a merge in which no log takes part */
 };
 
 struct scope {
@@ -36,9 +39,10 @@ struct scope {
 	struct tables ctes, from;
 	struct table recursive; /* the CTE that is being read, if it may refer to itself */
 	unsigned outputs;
-	unsigned aliases;  /* the outputs that are not plain columns */
-	unsigned grouped;  /* the short names that are whole items of SELECT or GROUP BY */
-	unsigned selected; /* those of SELECT */
+	unsigned aliases;   /* the outputs that are not plain columns */
+	unsigned redefined; /* those that are named like a source, but have another value */
+	unsigned grouped;   /* the short names that are whole items of SELECT or GROUP BY */
+	unsigned selected;  /* those of SELECT */
 	size_t alias_end
 		[SC_SHORT_COUNT]; /* after the item that gives the name another value, or 0 */
 	bool wants_columns;       /* its GROUP BY and ORDER BY accept no expressions */
@@ -54,6 +58,7 @@ struct binder {
 	enum preference preference;
 	size_t contested; /* a name that became the column, although the user has defined it too */
 	size_t aliased;   /* the last such name that `preference` left to the user's definition */
+	size_t shadowed;  /* a name whose source may be another column */
 	bool doubtful;    /* it did so in several queries, or for a column of several tables */
 	bool can_qualify; /* some name has an owner, as in has_rival_sources */
 	bool qualifies;   /* this attempt puts the owner before such a name */
@@ -79,6 +84,26 @@ static unsigned with_hidden(unsigned columns, unsigned hidden)
 		if (columns & COPIED(which) && hidden & SOURCE(which))
 			columns ^= ANY_SOURCE(which);
 	return columns;
+}
+
+/* Adds the source of each short name in COLUMNS. */
+static unsigned with_copies(unsigned columns)
+{
+	for (enum sc_short which = 0; which < SC_SHORT_COUNT; which++)
+		if (columns & REAL(which))
+			columns |= COPIED(which);
+	return columns;
+}
+
+/* The sources among LATER that a copy among EARLIER hides. */
+static unsigned shadows(unsigned earlier, unsigned later)
+{
+	unsigned shadowed = 0;
+
+	for (enum sc_short which = 0; which < SC_SHORT_COUNT; which++)
+		if ((earlier & ANY_SOURCE(which)) == COPIED(which) && later & SOURCE(which))
+			shadowed |= SHADOWED(which);
+	return shadowed;
 }
 
 static unsigned column_at(const struct sc_edit *e, size_t at)
@@ -174,28 +199,10 @@ static unsigned read_column_list(struct sc_edit *e, size_t open)
 	return columns;
 }
 
-/* Whether the list at NAMES renames every column of the query at QUERY, which may be 0. */
-static bool renames_all(const struct sc_edit *e, size_t names, size_t query)
-{
-	size_t left = (e->tokens[names].pair - names) / 2, at = query + 1;
-
-	if (!query || !sc_edit_is(e, at, "SELECT"))
-		return false;
-	for (at++; at < e->tokens[query].pair && !e->tokens[at].opens_clause;
-	     at = sc_edit_skip(e, at)) {
-		bool is_star = sc_edit_is(e, at, "* COLUMNS") &&
-			       sc_edit_is(e, at - 1, "SELECT DISTINCT , .");
-
-		if (is_star || (sc_edit_is(e, at, ",") && --left == 0))
-			return false;
-	}
-	return true;
-}
-
 /* What remains of COLUMNS after the list of new names at NAMES. If one is gone, DuckDB says so. */
 static unsigned not_renamed(const struct sc_edit *e, unsigned columns, size_t names, size_t query)
 {
-	return renames_all(e, names, query) ? 0 : columns;
+	return sc_edit_renames_all(e, names, query) ? 0 : columns;
 }
 
 static void read_from(struct binder *b, size_t first, size_t end, struct scope *scope);
@@ -246,11 +253,13 @@ static size_t read_table(struct binder *b, size_t at, struct scope *scope)
 
 static unsigned columns_of(const struct tables *tables, size_t first, size_t end, bool in_from)
 {
-	unsigned columns = 0;
+	const unsigned merged = with_copies(tables->matched);
+	unsigned columns = tables->shadowed;
 
 	for (size_t i = first; i < end; i++)
 		if (in_from || !tables->items[i].filters_only)
-			columns |= tables->items[i].columns;
+			columns |= tables->items[i].columns |
+				   shadows(columns & ~merged, tables->items[i].columns);
 	return columns;
 }
 
@@ -297,6 +306,7 @@ static void bind_using(struct sc_edit *e, size_t open, struct tables *from, size
 		    columns & ANY_SOURCE(which))
 			e->tokens[at].replacement = sc_short_names[which].source;
 	}
+	from->shadowed = shadows(columns, with_hidden(with_copies(from->matched), SOURCES));
 }
 
 /* A statement without the word may not expect a match on a column that DESCRIBE does not show. */
@@ -318,6 +328,7 @@ static void bind_natural(struct binder *b, struct tables *from, size_t left, siz
 			from->matched |= COPIED(which);
 		match_sides(b->e, from, left, right, which, SOURCE(which));
 	}
+	from->shadowed = shadows(ours | theirs, with_hidden(from->matched, SOURCES));
 }
 
 static void read_from(struct binder *b, size_t first, size_t end, struct scope *scope)
@@ -363,6 +374,7 @@ static unsigned read_star(struct sc_edit *e, size_t at, size_t end, const struct
 	bool qualified = sc_edit_is(e, at - 1, ".");
 	const struct table *table = qualified ? find_table(e, &scope->from, at - 2) : NULL;
 	unsigned columns = qualified && !table ? 0 : star_columns(e, &scope->from, table);
+	unsigned foreign = scope->redefined | columns_of(&scope->from, 0, scope->from.count, false);
 	unsigned added = 0;
 
 	for (; at < end; at++) {
@@ -377,7 +389,7 @@ static unsigned read_star(struct sc_edit *e, size_t at, size_t end, const struct
 		else
 			columns &= ~(column_at(e, at) | with_hidden(column_at(e, at), SOURCES));
 	}
-	return columns | added;
+	return columns | added | shadows(scope->outputs & foreign, columns);
 }
 
 /* The names that mean an alias as keys of GROUP BY. A column that is selected too must be the key. */
@@ -414,6 +426,7 @@ static void read_item(struct sc_edit *e, size_t first, size_t end, struct scope 
 		scope->outputs |= column_at(e, head);
 	if (sc_short_at(e, alias) != SC_SHORT_COUNT && column_at(e, alias) != whole)
 		scope->alias_end[sc_short_at(e, alias)] = end;
+	scope->redefined |= column_at(e, alias) & ~with_copies(whole);
 	scope->aliases |= column_at(e, alias);
 	scope->outputs |= scope->aliases;
 }
@@ -430,29 +443,12 @@ static void read_list(struct sc_edit *e, size_t first, size_t end, struct scope 
 		}
 }
 
-static bool is_in_aggregate(struct sc_edit *e, size_t at)
-{
-	for (size_t open = e->tokens[at].parent; open != e->tokens[at].query;
-	     open = e->tokens[open].parent) {
-		const struct sc_sql_token *name = &e->tokens[open - 1].text;
-
-		if (sc_edit_is(e, e->tokens[open].pair + 1, "OVER"))
-			continue; /* a window's arguments are computed after grouping */
-		if (sc_edit_is(e, open - 1, "FILTER GROUP"))
-			return true;
-		if (name->kind == SC_SQL_NAME &&
-		    sc_sql_is_listed(e->sql, SC_SQL_AGGREGATES, name->inner))
-			return true;
-	}
-	return false;
-}
-
 static bool means_output(struct sc_edit *e, size_t at, const struct scope *scope, unsigned column)
 {
 	bool is_ungrouped_alias = scope->aliases & ~scope->grouped & column;
 
 	if (e->tokens[at].clause == SC_CLAUSE_HAVING)
-		return is_ungrouped_alias && !is_in_aggregate(e, at);
+		return is_ungrouped_alias && !sc_edit_is_in_aggregate(e, at);
 	return scope->outputs & column && sc_edit_is_sort_key(e, at);
 }
 
@@ -551,7 +547,20 @@ static bool prefers_alias(const struct binder *b, size_t at)
 	bool precedes_grouping = clause == SC_CLAUSE_FROM || clause == SC_CLAUSE_WHERE;
 
 	return b->preference >= (precedes_grouping ? ALIAS_IN_ALL_CLAUSES : ALIAS_AFTER_GROUPING) &&
-	       !is_in_aggregate(b->e, at);
+	       !sc_edit_is_in_aggregate(b->e, at);
+}
+
+/* ORDER BY prefers a column of the result, but not within the expression that sc_time becomes. */
+static bool is_shadowed(const struct sc_edit *e, size_t at, const struct scope *scope,
+			unsigned columns)
+{
+	enum sc_short which = sc_short_at(e, at);
+	bool prefers_output = which == SC_SHORT_OFFSET && !sc_edit_is(e, at - 1, ".") &&
+			      sc_edit_is_sort_key(e, at);
+	unsigned rivals = scope->outputs & columns & ~with_copies(scope->from.matched);
+
+	return columns & SHADOWED(which) ||
+	       (prefers_output && (scope->redefined | rivals) & COPIED(which));
 }
 
 static void bind_name(struct binder *b, size_t at, const struct scope *scope)
@@ -592,6 +601,9 @@ static void bind_name(struct binder *b, size_t at, const struct scope *scope)
 		}
 		b->contested = at;
 	}
+	if (columns & SOURCE(which) && !(b->qualifies && owner) &&
+	    is_shadowed(e, at, scope, columns))
+		b->shadowed = at;
 	if (scope->wants_columns && sc_edit_is_item(e, at, at))
 		t->replacement = sc_short_names[which].source;
 	else
@@ -681,14 +693,6 @@ static size_t read_ctes(struct binder *b, size_t at, size_t end, struct scope *s
 	return at;
 }
 
-/* The first clause in [AT, END) that begins with one of WORDS, or END. */
-static size_t find_clause(const struct sc_edit *e, size_t at, size_t end, const char *words)
-{
-	while (at < end && !(e->tokens[at].opens_clause && sc_edit_is(e, at, words)))
-		at = sc_edit_skip(e, at);
-	return at < end ? at : end;
-}
-
 /* The ORDER BY of a set operation sees only the columns of its result. */
 static void bind_set_order(struct binder *b, size_t first, size_t end, unsigned columns)
 {
@@ -704,13 +708,13 @@ static unsigned bind_query(struct binder *b, size_t first, size_t end, const str
 {
 	struct sc_edit *e = b->e;
 	struct scope with = { .outer = outer };
-	size_t at = find_clause(e, first, end, "WITH"), next, order = end;
+	size_t at = sc_edit_find_clause(e, first, end, "WITH"), next, order = end;
 	unsigned columns;
 
 	at = at < end ? read_ctes(b, at, end, &with) : first;
-	next = find_clause(e, at, end, SC_EDIT_SET_OPERATORS);
+	next = sc_edit_find_clause(e, at, end, SC_EDIT_SET_OPERATORS);
 	if (next < end)
-		order = find_clause(e, next, end, "ORDER");
+		order = sc_edit_find_clause(e, next, end, "ORDER");
 	columns = bind_select(b, at, next, &with);
 	if (outer && outer->recursive.name && outer->recursive.first == first)
 		add_table(e, &with.ctes,
@@ -721,7 +725,7 @@ static unsigned bind_query(struct binder *b, size_t first, size_t end, const str
 		unsigned more;
 
 		at = next + 1;
-		next = find_clause(e, at, order, SC_EDIT_SET_OPERATORS);
+		next = sc_edit_find_clause(e, at, order, SC_EDIT_SET_OPERATORS);
 		more = bind_select(b, at, next, &with);
 		columns |= by_name ? more : 0;
 	}
@@ -747,7 +751,7 @@ static unsigned bind_statement(struct binder *b)
 			return columns;
 		}
 		sc_edit_restore(e, saved);
-		b->contested = b->aliased = 0;
+		b->contested = b->aliased = b->shadowed = 0;
 		b->doubtful = false;
 		/* Owners come second, since DuckDB may see fewer tables than we have counted. */
 		b->qualifies = b->can_qualify && !b->qualifies;
@@ -779,6 +783,8 @@ void sc_edit_short_names(struct sc_edit *e)
 		sc_short_warn_contested(e, b.contested, false);
 	if (b.doubtful && e->rc == 0)
 		sc_short_warn_contested(e, b.aliased, true);
+	if (b.shadowed && e->rc == 0)
+		sc_short_warn_shadowed(e, b.shadowed);
 	if (created) {
 		e->tokens[created].created_columns = columns;
 		e->tokens[created].created_before = e->last_created;

@@ -90,6 +90,21 @@ void sc_short_warn_contested(struct sc_edit *e, size_t at, bool is_alias)
 	sc_sql_warn(e->sql, &warning);
 }
 
+void sc_short_warn_shadowed(struct sc_edit *e, size_t at)
+{
+	bool is_time = sc_span_is_nocase(e->tokens[at].text.inner,
+					 sc_short_names[SC_SHORT_TIME].name);
+	const struct sc_short_name *s = &sc_short_names[is_time ? SC_SHORT_TIME : SC_SHORT_OFFSET];
+	struct sc_err warning;
+
+	sc_err_set(&warning, SC_E_DATA, "ambiguous name",
+		   "%s may mean another column that is named %s, not the log's", s->name,
+		   s->source);
+	sc_err_next(&warning, "rename that column, or write log.%s in the query that reads the log",
+		    s->name);
+	sc_sql_warn(e->sql, &warning);
+}
+
 void sc_short_add_column(struct sc_edit *e, enum sc_short which, size_t first, size_t last,
 			 size_t alias)
 {

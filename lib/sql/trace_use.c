@@ -42,6 +42,16 @@ static size_t key_list(const struct sc_edit *e, size_t at)
 	return 0;
 }
 
+/* Whether the call whose arguments begin at OPEN only collects values for the result. */
+static bool is_printed_list(const struct sc_edit *e, size_t open)
+{
+	const struct sc_edit_token *token = &e->tokens[open];
+
+	return sc_edit_is(e, open - 1, "list array_agg") && !sc_edit_is(e, open + 1, "DISTINCT") &&
+	       !token->parent && token->clause == SC_CLAUSE_SELECT &&
+	       !sc_edit_is(e, token->pair + 1, ". [ :");
+}
+
 static enum sc_sql_use use_as_argument(struct sc_trace *t, size_t first)
 {
 	const struct sc_edit *e = &t->script;
@@ -63,7 +73,7 @@ static enum sc_sql_use use_as_argument(struct sc_trace *t, size_t first)
 		return SC_SQL_PASSED;
 	if (sc_edit_is(e, function, "len length array_length unnest"))
 		return SC_SQL_AS_LIST;
-	return SC_SQL_OTHER;
+	return is_printed_list(e, open) ? SC_SQL_PRINTED : SC_SQL_OTHER;
 }
 
 /* The keys of a group differ from all others, so ORDER BY ALL never compares an aggregate after them. */
@@ -145,6 +155,19 @@ static size_t between_before(const struct sc_edit *e, size_t first)
 	return sc_edit_is(e, at, "BETWEEN") ? at : 0;
 }
 
+static bool is_empty_string(const struct sc_edit *e, size_t at)
+{
+	return e->tokens[at].text.kind == SC_SQL_STRING && !e->tokens[at].text.inner.len &&
+	       !sc_edit_is(e, at - 1, "|") && !sc_edit_is(e, at + 1, "|");
+}
+
+/* As price > '' does, which does not depend on the order of the values. */
+static bool tests_for_empty(const struct sc_edit *e, size_t first, size_t last)
+{
+	return (sc_edit_is(e, last + 1, RANGE_OPERATORS) && is_empty_string(e, last + 2)) ||
+	       (sc_edit_is(e, first - 1, RANGE_OPERATORS) && is_empty_string(e, first - 2));
+}
+
 enum sc_sql_use sc_trace_use(struct sc_trace *t, size_t last)
 {
 	const struct sc_edit *e = &t->script;
@@ -166,7 +189,8 @@ enum sc_sql_use sc_trace_use(struct sc_trace *t, size_t last)
 		return use_in_cast(e, next + 2);
 	if (sc_edit_is(e, first - 1, ARITHMETIC) || sc_edit_is(e, next, ARITHMETIC))
 		return SC_SQL_COMPUTED;
-	if (sc_edit_is(e, first - 1, "|") || sc_edit_is(e, next, "|"))
+	if (sc_edit_is(e, first - 1, "|") || sc_edit_is(e, next, "|") ||
+	    tests_for_empty(e, first, last))
 		return SC_SQL_OTHER;
 	if (sc_edit_is(e, first - 1, RANGE_OPERATORS) || between_before(e, first) ||
 	    sc_edit_is(e, next, RANGE_OPERATORS) || between_after(e, last))

@@ -463,3 +463,26 @@ END
 		[[ $output == '{"sc_offset":3}' && $stderr == *'means your alias'* ]]
 	done
 }
+
+@test "a short name that another column may hide gets a warning, whose advice works" {
+	local copy='(SELECT 2 AS litelink_offset)' query
+
+	for query in 'SELECT -t AS litelink_offset FROM log ORDER BY sc_offset' \
+		"SELECT c.litelink_offset FROM log, $copy c ORDER BY sc_offset" \
+		'SELECT sc_offset FROM (SELECT 7 AS litelink_offset, * FROM log)' \
+		'SELECT sc_time FROM (SELECT 7 AS streamcast_ts, * FROM log)' \
+		"SELECT sc_offset FROM (FROM $copy, log)" \
+		"SELECT sc_offset FROM log, $copy c JOIN $copy d USING (litelink_offset)" \
+		"SELECT sc_offset FROM log, $copy c NATURAL JOIN $copy d"; do
+		run -0 --separate-stderr sc-sql b "$query"
+		[[ $stderr == *'may mean another column'*'write log.sc_'* ]]
+	done
+	run -0 --separate-stderr sc-sql b "SELECT -t AS litelink_offset FROM log ORDER BY log.sc_offset LIMIT 1;
+		SELECT max(log.sc_offset) FROM log, $copy c JOIN $copy d USING (litelink_offset);
+		SELECT max(sc_offset) FROM (SELECT 7 AS litelink_offset, log.sc_offset FROM log);
+		SELECT max(sc_offset) FROM (SELECT litelink_offset, * FROM log);
+		SELECT max(sc_offset) FROM $copy c, log;
+		SELECT litelink_offset FROM $copy c JOIN log USING (litelink_offset) ORDER BY sc_offset;
+		SELECT sc_offset AS litelink_offset FROM log ORDER BY sc_offset LIMIT 1"
+	[[ $(jq -sc 'map(.[])' <<<"$output") == '[-1,4,4,4,4,2,1]' && ! $stderr ]]
+}

@@ -198,3 +198,21 @@ END
 	ask - 'FROM log' <<<$'p\tq\n1,500\t1.200'
 	[[ $output == '{"p":"1,500","q":1.2}' ]]
 }
+
+@test "a key in the wrong case inside json gets the right spelling" {
+	add '{"data":{"price":5,"bids":[{"qty":2}],"t":1,"id":1}}' '{"data":"pong"}' '{"data":{"ID":3}}'
+	ask t 'SELECT max(data.Price::INT) p FROM log'
+	[[ $output == '{"p":null}' && $stderr == *"'Price' is null inside json"*'write price' ]]
+	run -0 --separate-stderr sc-sql t "SELECT msg->>'\$.data.bids[0].QTY', msg->'Data'->>'price' FROM log"
+	[[ $stderr == *'write qty'*'write data' ]]
+	ask t 'SELECT max(DATA.price::INT) p, max(data.ID::INT) i, max(data.T::INT) t, max(data.absent::INT) a FROM log'
+	[[ $output == '{"p":5,"i":3,"t":null,"a":null}' && ! $stderr ]]
+}
+
+@test "a test for an empty string and a printed list of json get no warning" {
+	add '{"price":"9.5","alt":9000}' '{"price":"10.5","alt":"ground"}' '{"price":"","alt":1}'
+	ask t "SELECT list(alt ORDER BY sc_offset) l FROM log WHERE price > '' AND '' < price"
+	[[ $output == '{"l":[9000,"ground"]}' && ! $stderr ]]
+	ask t "SELECT list_sort(list(alt)) FROM log WHERE price > '1'"
+	[[ $stderr == *"'alt' has mixed"*"'price' has numbers"* ]]
+}
