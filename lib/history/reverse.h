@@ -6,7 +6,7 @@
  * Errors    those of history/source.h. Damage, a gap or a failed program is reported after all
  *           newer rows, and only if the caller asks for another row.
  * Safety    the history's thread.
- * Source    man/sc-catchup.1, "NEWEST FIRST".
+ * Source    man/sc-catchup.1, --reverse.
  *
  * The range is divided into slices, from its end. Each is read forwards, so it gets the checks, the
  * archive and the threads of any other replay. Slices grow with what was read, so a short search
