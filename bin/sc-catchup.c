@@ -6,7 +6,7 @@
 #include "cli/program.h"
 #include "cli/stop.h"
 #include "history/outages.h"
-#include "history/verify.h"
+#include "history/history.h"
 #include "log/directory.h"
 #include "pipe/local.h"
 

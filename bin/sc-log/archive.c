@@ -2,7 +2,7 @@
 #include <inttypes.h>
 
 #include "base/file.h"
-#include "history/verify.h"
+#include "history/history.h"
 #include "sc-log.h"
 
 struct description {
@@ -71,11 +71,10 @@ int verify_archive(const struct verify_opts *o, const char *place, struct sc_err
 static int count_rows(struct sc_archive *archive, struct description *d, struct sc_err *err)
 {
 	struct sc_log_point start = { .rows = 0 };
-	struct sc_archive_state listed;
 	int rc;
 
-	sc_archive_state(archive, &listed);
-	rc = listed.first_offset == 1 ? 1 : sc_archive_start(archive, &start, err);
+	rc = sc_archive_state(archive).first_offset == 1 ? 1
+							 : sc_archive_start(archive, &start, err);
 	if (rc != 1)
 		return rc;
 	rc = sc_archive_count_rows(archive, &d->rows, err);
@@ -110,7 +109,7 @@ static int read_description(struct sc_archive *archive, struct description *d, s
 	if (rc < 0)
 		return rc;
 	d->schema = sc_settings_schema(&d->settings).text;
-	sc_archive_state(archive, &d->state);
+	d->state = sc_archive_state(archive);
 	d->knows_rows = !d->state.last_offset;
 	if (!d->state.last_offset)
 		return 0;

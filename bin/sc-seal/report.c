@@ -150,9 +150,8 @@ static void report_say(const struct sc_round *r, const struct sc_round_step *d)
 /* What is in the archive and counts for nothing, with -v. */
 static void report_late(const struct sc_round *r)
 {
-	struct sc_archive_state state;
+	const struct sc_archive_state state = sc_archive_state(r->target->archive);
 
-	sc_archive_state(r->target->archive, &state);
 	if (!state.late || r->o->dry_run || !sc_says(SC_INFO))
 		return;
 	sc_say(SC_INFO,
@@ -519,7 +518,7 @@ static void put_archive(const struct sc_round *r, struct sc_jsonw *w)
 	struct sc_archive_state state = { .late = 0 };
 
 	if (r->target->archive)
-		sc_archive_state(r->target->archive, &state);
+		state = sc_archive_state(r->target->archive);
 	put_seizure(r, w);
 	put_acts(r, SC_ROUND_UPLOADED, "uploaded", w);
 	put_acts(r, SC_ROUND_FOUND, "verified", w);

@@ -18,11 +18,14 @@
 static void report_decay(struct sc_archive *archive)
 {
 	bool maintains = archive->log && !sc_archive_restores(archive);
-	char epoch[SC_ARCHIVE_KEY], settings[SC_ARCHIVE_KEY];
 
-	sc_archive_name(archive, SC_ARCHIVE_EPOCH, epoch);
-	sc_archive_name(archive, SC_ARCHIVE_LOG, settings);
-	sc_store_report_decay(archive->store, epoch, settings, maintains);
+	sc_store_report_decay(archive->store, SC_NAME_KEY(archive, SC_ARCHIVE_EPOCH),
+			      SC_NAME_KEY(archive, SC_ARCHIVE_LOG), maintains);
+}
+
+void sc_archive_ignore(const struct sc_err *warning)
+{
+	(void)warning;
 }
 
 int sc_archive_connect(struct sc_archive *archive, const char *url, const char *name,
@@ -36,7 +39,7 @@ int sc_archive_connect(struct sc_archive *archive, const char *url, const char *
 	rc = sc_store_open(url, settings, &archive->store, err);
 	if (rc < 0)
 		return rc;
-	archive->warn = settings ? settings->warn : NULL;
+	archive->warn = settings && settings->warn ? settings->warn : sc_archive_ignore;
 	archive->watch = settings ? settings->watch : NULL;
 	if (*name)
 		snprintf(archive->prefix, sizeof(archive->prefix), "%s/", name);
@@ -61,14 +64,26 @@ void sc_archive_err(const struct sc_archive *archive, const char *key, struct sc
 	sc_err_on(err, "object", name);
 }
 
+int sc_archive_pass(int rc, const struct sc_err *why, struct sc_err *err)
+{
+	if (rc < 0 && err)
+		*err = *why;
+	return rc;
+}
+
+int sc_archive_tolerate(int rc, const struct sc_err *why, struct sc_err *err)
+{
+	if (rc == 0 || rc == SC_E_NOLOG || sc_damage_caused(why) ||
+	    sc_err_has_cause(why, SC_CAUSE_OFFLINE))
+		return 0;
+	return sc_archive_pass(rc, why, err);
+}
+
 int sc_archive_invalid(const struct sc_archive *archive, const char *name, const char *what,
 		       struct sc_err *err)
 {
-	char key[SC_ARCHIVE_KEY];
-
-	sc_archive_name(archive, name, key);
 	sc_err_set(err, SC_E_DATA, TRIED, "%s", what);
-	sc_archive_err(archive, key, err);
+	sc_archive_err(archive, SC_NAME_KEY(archive, name), err);
 	sc_err_next(err, "run sc-seal on its log, or replace it with an intact copy");
 	return SC_E_DATA;
 }
@@ -90,7 +105,7 @@ void sc_archive_note_bad(struct sc_archive *archive, enum sc_archive_file file,
 
 	archive->files[file] = SC_FILE_BAD;
 	/* The owner reports it once it is repaired. */
-	if (!is_news || !archive->warn || archive->role == SC_ROLE_OWNER)
+	if (!is_news || archive->role == SC_ROLE_OWNER)
 		return;
 	if (file != SC_FILE_PAGES) /* a routine run reads only some of those */
 		sc_err_next(&warning,
@@ -108,11 +123,10 @@ int sc_archive_read_json(struct sc_archive *archive, const char *name, struct sc
 			 struct sc_json *ret_root, struct sc_store_info *ret_info,
 			 struct sc_err *err)
 {
-	char key[SC_ARCHIVE_KEY];
+	const char *key = SC_NAME_KEY(archive, name);
 	uint64_t format;
 	int rc;
 
-	sc_archive_name(archive, name, key);
 	rc = sc_store_get(archive->store, key, text, ret_info, err);
 	if (rc < 0)
 		return rc;
@@ -234,12 +248,10 @@ int sc_archive_read_epoch(struct sc_archive *archive, struct sc_archive_epoch *r
 	if (rc == SC_E_DATA)
 		sc_err_next(&why, "replace it with an intact copy, or remove it and run sc-seal "
 				  "with --take-over");
-	if (rc < 0 && err)
-		*err = why;
 	memcpy(now.etag, info.etag, sizeof(now.etag));
 	if (rc == 0)
 		*ret_epoch = now;
-	return rc;
+	return sc_archive_pass(rc, &why, err);
 }
 
 static bool has_later_epoch(const struct sc_archive_items *list, uint64_t epoch)
@@ -280,7 +292,7 @@ static int each_ship(void *arg, const struct sc_store_item *object, struct sc_er
 		found->journals = true;
 		return 0;
 	}
-	return sc_archive_ship_parse(found->archive, object, &item)
+	return sc_archive_key_parse(found->archive, object, true, &item)
 		       ? sc_archive_append(&found->ships, &item, err)
 		       : 0;
 }
@@ -326,11 +338,8 @@ static int read_named(struct sc_archive *archive, bool partial, struct sc_archiv
 		return rc < 0 ? rc : 0;
 	found->named.count = found->segments.count = 0;
 	rc = read_list(archive, found, &why);
-	if (!archive->can_list || (rc != SC_E_NOLOG && rc != SC_E_DATA && rc != SC_E_CONFIG)) {
-		if (rc < 0 && err)
-			*err = why;
-		return rc;
-	}
+	if (!archive->can_list || (rc != SC_E_NOLOG && rc != SC_E_DATA && rc != SC_E_CONFIG))
+		return sc_archive_pass(rc, &why, err);
 	/* It first appears after the first upload, so only the owner can miss it. */
 	if (rc == SC_E_DATA ||
 	    (archive->role == SC_ROLE_OWNER && archive->record.end && !archive->starts_anew))
@@ -343,12 +352,8 @@ static int read_named(struct sc_archive *archive, bool partial, struct sc_archiv
 static int list_pieces(struct sc_archive *archive, struct sc_archive_found *found,
 		       struct sc_err *err)
 {
-	char prefix[SC_ARCHIVE_KEY];
-	struct sc_store_listing what = { .prefix = prefix };
-	int rc;
+	int rc = sc_archive_each(archive, SC_ARCHIVE_JOURNAL, each_ship, found, err);
 
-	sc_archive_name(archive, SC_ARCHIVE_JOURNAL, prefix);
-	rc = sc_store_list(archive->store, &what, each_ship, found, err);
 	/* it holds the same objects, but its rows are not all in these, and what goes from a log
 	 * because its archive has it would go for good */
 	if (rc == 0 && found->journals) {
@@ -721,8 +726,9 @@ void sc_archive_close(struct sc_archive *archive)
 	free(archive);
 }
 
-void sc_archive_state(const struct sc_archive *archive, struct sc_archive_state *ret_state)
+struct sc_archive_state sc_archive_state(const struct sc_archive *archive)
 {
+	struct sc_archive_state state;
 	const struct sc_archive_items *ships = &archive->ships;
 	uint64_t first, next, bytes = 0, floor = archive->epoch.floor ? archive->epoch.floor : 1;
 
@@ -740,7 +746,7 @@ void sc_archive_state(const struct sc_archive *archive, struct sc_archive_state 
 	}
 	if (archive->role == SC_ROLE_READER && sc_archive_lost_start(archive).first)
 		first = archive->epoch.start;
-	*ret_state = (struct sc_archive_state){
+	state = (struct sc_archive_state){
 		.url = archive->url,
 		.stream_id = archive->stream_id,
 		.epoch = archive->epoch.epoch,
@@ -756,11 +762,21 @@ void sc_archive_state(const struct sc_archive *archive, struct sc_archive_state 
 		.common_next = archive->fork ? archive->fork : UINT64_MAX,
 	};
 	if (archive->count && archive->items[archive->count - 1].unseen)
-		ret_state->lost_tail = archive->items[archive->count - 1].first;
+		state.lost_tail = archive->items[archive->count - 1].first;
 	for (size_t i = 0; i < ships->count; i++)
-		ret_state->shipped_bytes += ships->items[i].bytes;
+		state.shipped_bytes += ships->items[i].bytes;
 	if (ships->count && ships->items[ships->count - 1].last >= next)
 		next = ships->items[ships->count - 1].last + 1;
-	ret_state->last_offset = archive->count || ships->count ? next - 1 : 0;
-	ret_state->next_offset = sc_archive_past(&archive->epoch, next);
+	state.last_offset = archive->count || ships->count ? next - 1 : 0;
+	state.next_offset = sc_archive_past(&archive->epoch, next);
+	return state;
+}
+
+struct sc_takeovers sc_takeovers_of(const struct sc_archive *archive)
+{
+	struct sc_takeovers takeovers = { .max = SC_ARCHIVE_BURNS_MAX };
+
+	for (size_t i = 0; archive && i < archive->epoch.burn_count; i++)
+		takeovers.count += archive->epoch.burns[i].next > archive->epoch.floor;
+	return takeovers;
 }

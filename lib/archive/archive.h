@@ -53,6 +53,12 @@ int sc_archive_open_noted(const struct sc_log *log, const char *url, const struc
 void sc_archive_close(struct sc_archive *archive);
 /* See what is there now. Readers that are open go on. */
 int sc_archive_refresh(struct sc_archive *archive, struct sc_err *err);
+/* How many changes of its owner an archive must remember, and how many it can. */
+struct sc_takeovers {
+	size_t count, max;
+};
+/* Counts those with rows before them that have not expired. ARCHIVE may be NULL. */
+struct sc_takeovers sc_takeovers_of(const struct sc_archive *archive);
 
 struct sc_archive_state {
 	const char *url;          /* to show */
@@ -72,7 +78,7 @@ struct sc_archive_state {
 	uint64_t common_next;     /* from here on it was found to have other rows than the log */
 };
 /* As of the opening or the last refresh. */
-void sc_archive_state(const struct sc_archive *archive, struct sc_archive_state *ret_state);
+struct sc_archive_state sc_archive_state(const struct sc_archive *archive);
 /* The corrected time of the row at OFFSET, which is stored as TIME; see log/times.h. */
 int64_t sc_archive_time(struct sc_archive *archive, uint64_t offset, int64_t time_us);
 /* First offset whose append time is at or after WHEN; next_offset if there is none. */

@@ -86,14 +86,8 @@ static int fill(struct sc_archive_blocks *b, size_t need, struct sc_err *err)
 }
 
 int sc_archive_blocks_open(struct sc_archive *archive, const struct sc_archive_item *item,
-			   struct sc_archive_blocks **ret_blocks, struct sc_err *err)
-{
-	return sc_archive_blocks_open_ahead(archive, item, NULL, ret_blocks, err);
-}
-
-int sc_archive_blocks_open_ahead(struct sc_archive *archive, const struct sc_archive_item *item,
-				 struct sc_forecast *ahead, struct sc_archive_blocks **ret_blocks,
-				 struct sc_err *err)
+			   struct sc_forecast *ahead, struct sc_archive_blocks **ret_blocks,
+			   struct sc_err *err)
 {
 	struct sc_archive_blocks *b = sc_calloc(1, sizeof(*b));
 	const size_t segment = sc_archive_item_of(archive, item->first);
@@ -107,7 +101,7 @@ int sc_archive_blocks_open_ahead(struct sc_archive *archive, const struct sc_arc
 	b->ahead = ahead;
 	sc_forecast_enter(ahead, SC_FORECAST_SHIPPED, item);
 	b->last_good = item->first - 1;
-	sc_archive_ship_key(archive, item, b->key);
+	sc_archive_key(archive, item, b->key);
 	snprintf(b->name, sizeof(b->name), "%s/%s", sc_store_url(archive->store), b->key);
 	rc = fill(b, SC_BLOCK_HEAD, err);
 	if (rc < 0) {
@@ -196,7 +190,7 @@ int sc_archive_blocks_chain(struct sc_archive *archive, const struct sc_archive_
 	struct sc_archive_blocks *b = NULL;
 	struct sc_block block;
 	const char *data;
-	int rc = sc_archive_blocks_open(archive, item, &b, err);
+	int rc = sc_archive_blocks_open(archive, item, NULL, &b, err);
 
 	while (b && (rc = sc_archive_blocks_next(b, &block, &data, err)) == 1)
 		*ret_hash = b->hash;
@@ -217,7 +211,7 @@ int sc_archive_rows_shipped(struct sc_archive *archive, uint64_t from, uint64_t 
 	for (size_t j = sc_archive_at(ships->items, ships->count, from);
 	     rc >= 0 && j < ships->count && ships->items[j].first < end; j++) {
 		blocks = NULL;
-		rc = sc_archive_blocks_open(archive, &ships->items[j], &blocks, err);
+		rc = sc_archive_blocks_open(archive, &ships->items[j], NULL, &blocks, err);
 		while (rc >= 0 && (rc = sc_archive_blocks_next(blocks, &block, &data, err)) == 1) {
 			struct sc_run run = sc_block_run(&block, data);
 

@@ -53,11 +53,9 @@ static bool parse(const struct sc_archive *archive, const struct sc_bytes *text,
 static int is_current(struct sc_archive *archive, const struct cache *c,
 		      struct sc_store_info *ret_info, struct sc_err *err)
 {
-	char key[SC_ARCHIVE_KEY];
-	int rc;
+	int rc = sc_store_head(archive->store, SC_NAME_KEY(archive, SC_ARCHIVE_LIST), ret_info,
+			       err);
 
-	sc_archive_name(archive, SC_ARCHIVE_LIST, key);
-	rc = sc_store_head(archive->store, key, ret_info, err);
 	if (rc == SC_E_NOLOG) {
 		sc_err_clear(err);
 		return 0;

@@ -1,5 +1,6 @@
 /* archive_check.c: checking that the objects of an archive still exist, and reporting lost rows. */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "archive/archive_internal.h"
@@ -7,40 +8,24 @@
 
 #define FULL_CHECK_US (24 * 3600 * INT64_C(1000000))
 
-struct census {
-	const struct sc_archive *archive;
-	size_t found;
-};
-
-static int count_piece(void *arg, const struct sc_store_item *object, struct sc_err *err)
-{
-	struct census *census = arg;
-	const struct sc_archive_items *ships = &census->archive->ships;
-	struct sc_archive_item item;
-	size_t i;
-
-	(void)err;
-	if (!sc_archive_ship_parse(census->archive, object, &item))
-		return 0;
-	i = sc_archive_at(ships->items, ships->count, item.last);
-	census->found += i < ships->count && ships->items[i].first == item.first &&
-			 ships->items[i].last == item.last && ships->items[i].epoch == item.epoch;
-	return 0;
-}
-
 /* 1: every shipped piece still exists. 0: the archive has to be listed. */
 static int confirm_pieces(struct sc_archive *archive, struct sc_err *err)
 {
-	char prefix[SC_ARCHIVE_KEY];
-	struct sc_store_listing what = { .prefix = prefix };
-	struct census census = { .archive = archive };
+	const struct sc_archive_items *ships = &archive->ships;
+	struct sc_archive_items listed = { .items = NULL };
+	size_t found = 0;
 	int rc;
 
 	if (!archive->ships.count || !archive->shipped_next)
 		return 1; /* shipping has not run since the last listing */
-	sc_archive_name(archive, SC_ARCHIVE_JOURNAL, prefix);
-	rc = sc_store_list(archive->store, &what, count_piece, &census, err);
-	return rc < 0 ? rc : census.found == archive->ships.count;
+	rc = sc_archive_list_pieces(archive, &listed, err);
+	for (size_t i = 0; i < listed.count; i++) {
+		const struct sc_archive_item *known = sc_archive_exact(ships, &listed.items[i]);
+
+		found += known && known->epoch == listed.items[i].epoch;
+	}
+	free(listed.items);
+	return rc < 0 ? rc : found == ships->count;
 }
 
 static int check_objects(struct sc_archive *archive, bool all, int64_t begun_us, struct sc_err *err)
@@ -178,7 +163,7 @@ static int audit_objects(struct sc_archive *archive, const struct sc_archive_opt
 		const struct sc_archive_item *item = &archive->damaged.items[i];
 
 		if (!sc_damage_tolerates(&damage, SC_RETAIN_ARCHIVE, item->first, item->last + 1))
-			(item->piece ? sc_archive_ship_key : sc_archive_key)(archive, item, key);
+			sc_archive_key(archive, item, key);
 	}
 	for (enum sc_archive_file file = 0; file < SC_FILES; file++)
 		if (archive->files[file] == SC_FILE_BAD ||

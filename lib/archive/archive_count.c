@@ -15,7 +15,7 @@ static bool read_anchor(struct sc_archive *archive, const struct sc_archive_item
 	const char *data;
 	bool found;
 
-	if (sc_archive_blocks_open(archive, piece, &blocks, &ignored) == 0 &&
+	if (sc_archive_blocks_open(archive, piece, NULL, &blocks, &ignored) == 0 &&
 	    sc_archive_blocks_next(blocks, &block, &data, &ignored) == 1)
 		exts = sc_block_exts(&block, data);
 	found = exts.len && sc_ext_next(&exts, &ext) && ext.kind == SC_EXT_ANCHOR;

@@ -66,7 +66,7 @@ struct sc_archive_item {
 	bool resized;             /* list.json has another size for it: it is not what was verified */
 	bool unseen;              /* no object: rows that list.json says to be there, and nothing has */
 	bool folded;              /* no object: a page that was not read; see archive/pages.h */
-	bool piece;               /* of a journal; set only where segments and pieces are mixed */
+	bool piece;               /* of a journal, and not a segment */
 };
 /* By first; none is covered by another. */
 struct sc_archive_items {
@@ -114,8 +114,8 @@ struct sc_archive {
 	char *url;                /* of the archive, to show: the store's and the prefix */
 	char prefix[NAME_MAX + 2]; /* of every key: empty, or the log's name and a slash */
 	char stream_id[40];
-	void (*warn)(const struct sc_err *err); /* of the store's settings; may be NULL */
-	struct sc_store_watch *watch; /* likewise */
+	void (*warn)(const struct sc_err *err); /* never NULL */
+	struct sc_store_watch *watch; /* of the store's settings; may be NULL */
 	bool can_list;
 	struct sc_archive_epoch epoch;
 	struct sc_archive_item *items; /* by first; none is covered by another */
@@ -236,20 +236,15 @@ static inline struct sc_join_facts sc_archive_facts(const struct sc_archive *arc
 /* Sets edge->rows from the listed objects before it, or to SC_UNCOUNTED. It never lists the archive. */
 int sc_archive_count_edge(struct sc_archive *archive, struct sc_edge *edge, struct sc_err *err);
 
-/* archive_key.c */
-/* The key of a segment; of another object. */
-void sc_archive_key(const struct sc_archive *archive, const struct sc_archive_item *item,
-		char ret_key[SC_ARCHIVE_KEY]);
-void sc_archive_name(const struct sc_archive *archive, const char *name,
-		char ret_key[SC_ARCHIVE_KEY]);
-/* Is it the key of a segment, as this archive makes it? Fills offsets, epoch and size. */
-bool sc_archive_key_parse(const struct sc_archive *archive, const struct sc_store_item *object,
-		struct sc_archive_item *ret_item);
-/* The same for what is shipped of the journals. */
-void sc_archive_ship_key(const struct sc_archive *archive, const struct sc_archive_item *item,
-		char ret_key[SC_ARCHIVE_KEY]);
-bool sc_archive_ship_parse(const struct sc_archive *archive, const struct sc_store_item *object,
-		struct sc_archive_item *ret_item);
+/* The key of a segment or piece, and of any other object. A macro's result lasts until the end of its block. */
+const char *sc_archive_key(const struct sc_archive *archive, const struct sc_archive_item *item,
+			   char ret_key[SC_ARCHIVE_KEY]);
+const char *sc_archive_name(const struct sc_archive *archive, const char *name, char ret_key[SC_ARCHIVE_KEY]);
+#define SC_ITEM_KEY(archive, item) sc_archive_key(archive, item, (char[SC_ARCHIVE_KEY]){ 0 })
+#define SC_NAME_KEY(archive, name) sc_archive_name(archive, name, (char[SC_ARCHIVE_KEY]){ 0 })
+/* Is it the key of a segment, or of a PIECE, as this archive makes it? Fills offsets, epoch and size. */
+bool sc_archive_key_parse(const struct sc_archive *archive, const struct sc_store_item *object, bool piece,
+			  struct sc_archive_item *ret_item);
 /* The epoch for the names of what is put there now; 0: they do not say it. */
 uint64_t sc_archive_tag(const struct sc_archive *archive);
 /* The end of the range that is burned where OFFSET is, or OFFSET. */
@@ -265,6 +260,7 @@ bool sc_archive_is_late(const struct sc_archive_epoch *epoch, const struct sc_ar
 bool sc_archive_object_at(const struct sc_archive *archive, uint64_t offset, struct sc_archive_item *ret_item);
 bool sc_archive_has_item(const struct sc_archive_items *list, const struct sc_archive_item *item);
 void sc_archive_drop_items(struct sc_archive_items *list, const struct sc_archive_items *dropped);
+int sc_archive_add_ranges(struct sc_ranges *ranges, const struct sc_archive_items *list, struct sc_err *err);
 /* Appends ITEM, whatever its offsets. */
 int sc_archive_append(struct sc_archive_items *list, const struct sc_archive_item *item, struct sc_err *err);
 /* Among the items, in their order; one that others cover is left out, and the other way round. */
@@ -272,6 +268,8 @@ int sc_archive_shelve(struct sc_archive_items *list, const struct sc_archive_ite
 		struct sc_err *err);
 /* The first of COUNT that ends at or above OFFSET; COUNT: none. */
 size_t sc_archive_at(const struct sc_archive_item *items, size_t count, uint64_t offset);
+/* The one of LIST with exactly the offsets of ITEM, or NULL. */
+struct sc_archive_item *sc_archive_exact(const struct sc_archive_items *list, const struct sc_archive_item *item);
 /* A new segment among the items. */
 int sc_archive_add(struct sc_archive *archive, const struct sc_archive_item *item,
 		struct sc_err *err);
@@ -284,8 +282,13 @@ void sc_archive_tell(const struct sc_archive_options *options, enum sc_archive_a
 /* Opens the store; URL is the archive's, or that of the folder where NAME is an archive. */
 int sc_archive_connect(struct sc_archive *archive, const char *url, const char *name,
 		       const struct sc_store_settings *settings, struct sc_err *err);
+void sc_archive_ignore(const struct sc_err *warning);
 /* sc_err_on for the object KEY. */
 void sc_archive_err(const struct sc_archive *archive, const char *key, struct sc_err *err);
+/* Returns RC. If that is an error, it copies WHY to ERR, which may be NULL. */
+int sc_archive_pass(int rc, const struct sc_err *why, struct sc_err *err);
+/* As sc_archive_pass, but 0 for an object that is missing, damaged or offline. */
+int sc_archive_tolerate(int rc, const struct sc_err *why, struct sc_err *err);
 int sc_archive_read_epoch(struct sc_archive *archive, struct sc_archive_epoch *ret_epoch,
 		struct sc_err *err);
 /* Closes with the archive's memory kept. */
@@ -320,6 +323,10 @@ int sc_archive_list_tail(struct sc_archive *archive, struct sc_archive_items *na
 /* Appends the objects in sealed/ whose first offset is in [FIRST, NEXT) to INTO. */
 int sc_archive_list_range(const struct sc_archive *archive, uint64_t first, uint64_t next,
 			  struct sc_archive_items *into, struct sc_err *err);
+/* The same for all in journal/, including those that count for nothing. */
+int sc_archive_list_pieces(const struct sc_archive *archive, struct sc_archive_items *into, struct sc_err *err);
+int sc_archive_each(const struct sc_archive *archive, const char *directory, sc_store_each *each, void *arg,
+		    struct sc_err *err);
 
 /* archive_cache.c */
 /* The entries of list.json, of which the first *RET_UNLISTED need no listing, and the late segments
@@ -352,6 +359,8 @@ int sc_archive_find_stand_in(struct sc_archive *archive, uint64_t offset, uint64
 int sc_archive_find_unseen(const struct sc_archive_epoch *epoch, const struct sc_archive_items *named,
 			   const struct sc_archive_items *segments, struct sc_archive_items *unseen,
 			   uint64_t *ret_next, struct sc_err *err);
+/* The entry for the lost rows [FIRST, NEXT). */
+struct sc_archive_item sc_archive_lost_item(const struct sc_archive *archive, uint64_t first, uint64_t next);
 /* Adds to UNSEEN the rows of damaged segments that no object of SEGMENTS has. */
 int sc_archive_lose_damaged(const struct sc_archive *archive, const struct sc_archive_epoch *epoch,
 			    const struct sc_archive_items *segments, struct sc_archive_items *unseen,
@@ -386,9 +395,10 @@ int sc_archive_know_times(struct sc_archive *archive, size_t i, struct sc_err *e
 
 /* archive_blocks.c: blocks of a journal in the archive, open */
 struct sc_archive_blocks;
-/* SC_E_NOLOG: it is not there. */
+struct sc_forecast;
+/* SC_E_NOLOG: it is not there. AHEAD may be NULL, and outlives the blocks. */
 int sc_archive_blocks_open(struct sc_archive *archive, const struct sc_archive_item *item,
-			   struct sc_archive_blocks **ret_blocks, struct sc_err *err);
+			   struct sc_forecast *ahead, struct sc_archive_blocks **ret_blocks, struct sc_err *err);
 void sc_archive_blocks_close(struct sc_archive_blocks *blocks);
 /* The next block, whole and right, chained to the one before it. 1; 0: the end. SC_E_DATA names
  * object, position, last good offset. */

@@ -57,6 +57,15 @@ size_t sc_archive_at(const struct sc_archive_item *items, size_t count, uint64_t
 	return SC_SEARCH(i, count, items[i].last >= offset);
 }
 
+struct sc_archive_item *sc_archive_exact(const struct sc_archive_items *list,
+					 const struct sc_archive_item *item)
+{
+	const size_t i = sc_archive_at(list->items, list->count, item->last);
+	struct sc_archive_item *found = i < list->count ? &list->items[i] : NULL;
+
+	return found && found->first == item->first && found->last == item->last ? found : NULL;
+}
+
 size_t sc_archive_item_of(const struct sc_archive *archive, uint64_t offset)
 {
 	return sc_archive_at(archive->items, archive->count, offset);
@@ -74,7 +83,6 @@ bool sc_archive_object_at(const struct sc_archive *archive, uint64_t offset,
 	if (!piece && i == archive->count)
 		return false;
 	*ret_item = piece ? ships->items[j] : archive->items[i];
-	ret_item->piece = piece;
 	return true;
 }
 
@@ -107,4 +115,14 @@ void sc_archive_tell(const struct sc_archive_options *o, enum sc_archive_act act
 
 	if (o->step)
 		o->step(o->arg, &step);
+}
+
+int sc_archive_add_ranges(struct sc_ranges *ranges, const struct sc_archive_items *list,
+			  struct sc_err *err)
+{
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < list->count; i++)
+		rc = sc_ranges_add(ranges, list->items[i].first, list->items[i].last + 1, err);
+	return rc;
 }

@@ -33,7 +33,6 @@ static int count_old(struct sc_archive *archive, int64_t before_us, int64_t now_
 	for (size_t i = *drop; i + 1 < archive->count; i++) {
 		const struct sc_archive_item *item = &archive->items[i];
 		struct sc_store_info info = { .modified_us = 0 };
-		char key[SC_ARCHIVE_KEY];
 		int rc;
 
 		if (*drop && archive->items[*drop - 1].last + 1 >= enough)
@@ -42,9 +41,8 @@ static int count_old(struct sc_archive *archive, int64_t before_us, int64_t now_
 			return sc_pages_unfold_item(archive, i, err);
 		rc = sc_archive_know_times(archive, i, err);
 		/* Rows with a time in the future are at least as old as their upload. */
-		sc_archive_key(archive, item, key);
 		if (rc == 0 && !item->foreseen && sc_time_is_ahead(item->last_us, now_us))
-			rc = sc_store_head(archive->store, key, &info, err);
+			rc = sc_store_head(archive->store, SC_ITEM_KEY(archive, item), &info, err);
 		archive->outdated |= rc == SC_E_NOLOG;
 		if (rc == SC_E_NOLOG || (rc < 0 && sc_damage_caused(err)))
 			continue; /* it goes with the next one that is old */
@@ -105,14 +103,6 @@ static int find_floor(void *arg, int64_t lag_us, uint64_t enough, uint64_t *ret_
 	return 0;
 }
 
-/* Every object below the floor goes, also those that another covers, and what a run that died
- * left. */
-struct sweep {
-	struct sc_archive *archive;
-	uint64_t floor;
-	struct sc_archive_items go;
-};
-
 static int by_name(const void *a, const void *b)
 {
 	const struct sc_archive_item *x = a, *y = b;
@@ -123,42 +113,43 @@ static int by_name(const void *a, const void *b)
 }
 
 /* Those that are not there yet, but would be when it comes to this. */
-static int add_foreseen(struct sweep *s, struct sc_err *err)
+static int add_foreseen(const struct sc_archive *archive, uint64_t floor,
+			struct sc_archive_items *go, struct sc_err *err)
 {
-	const struct sc_archive *archive = s->archive;
 	int rc = 0;
 
 	for (size_t i = 0; rc >= 0 && i < archive->count; i++)
-		if (archive->items[i].foreseen && archive->items[i].last < s->floor)
-			rc = sc_archive_append(&s->go, &archive->items[i], err);
-	if (s->go.count)
-		qsort(s->go.items, s->go.count, sizeof(*s->go.items), by_name);
+		if (archive->items[i].foreseen && archive->items[i].last < floor)
+			rc = sc_archive_append(go, &archive->items[i], err);
+	if (go->count)
+		qsort(go->items, go->count, sizeof(*go->items), by_name);
 	return rc;
 }
 
+/* Every object below the floor goes, also those that another covers, and what a run that died
+ * left. */
 static int remove_below(struct sc_archive *archive, uint64_t floor,
 			const struct sc_archive_options *o, struct sc_err *err)
 {
-	struct sweep s = { .archive = archive, .floor = floor };
-	char key[SC_ARCHIVE_KEY];
-	int rc = sc_archive_list_range(archive, 0, floor, &s.go, err);
+	struct sc_archive_items go = { .items = NULL };
+	int rc = sc_archive_list_range(archive, 0, floor, &go, err);
 
 	if (rc == 0 && sc_archive_is_dry(archive))
-		rc = add_foreseen(&s, err);
-	for (size_t i = 0; rc == 0 && i < s.go.count; i++) {
-		if (s.go.items[i].last >= floor)
+		rc = add_foreseen(archive, floor, &go, err);
+	for (size_t i = 0; rc == 0 && i < go.count; i++) {
+		if (go.items[i].last >= floor)
 			continue;
-		sc_archive_key(archive, &s.go.items[i], key);
 		if (!sc_archive_is_dry(archive)) {
 			rc = sc_archive_fence(archive, err);
 			if (rc == 0)
-				rc = sc_store_delete(sc_archive_writable(archive), key, err);
+				rc = sc_store_delete(sc_archive_writable(archive),
+						     SC_ITEM_KEY(archive, &go.items[i]), err);
 		}
 		if (rc == 0)
-			sc_archive_tell(o, SC_ARCHIVE_REMOVED, s.go.items[i].first,
-					s.go.items[i].last, s.go.items[i].bytes);
+			sc_archive_tell(o, SC_ARCHIVE_REMOVED, go.items[i].first, go.items[i].last,
+					go.items[i].bytes);
 	}
-	free(s.go.items);
+	free(go.items);
 	return rc;
 }
 

@@ -126,14 +126,15 @@ struct range_listing {
 	const struct sc_archive *archive;
 	uint64_t next;
 	struct sc_archive_items *into;
+	bool pieces;
 };
 
-static int each_segment(void *arg, const struct sc_store_item *object, struct sc_err *err)
+static int each_item(void *arg, const struct sc_store_item *object, struct sc_err *err)
 {
 	const struct range_listing *listing = arg;
 	struct sc_archive_item item;
 
-	if (!sc_archive_key_parse(listing->archive, object, &item))
+	if (!sc_archive_key_parse(listing->archive, object, listing->pieces, &item))
 		return 0; /* somebody else's */
 	if (item.first >= listing->next)
 		return 1; /* names are in the order of offsets */
@@ -155,10 +156,26 @@ int sc_archive_list_range(const struct sc_archive *archive, uint64_t first, uint
 	const struct sc_store_listing what = { .prefix = prefix,
 					       .after = first ? after : NULL,
 					       .before = before };
-	struct range_listing listing = { archive, next, into };
+	struct range_listing listing = { archive, next, into, false };
 
 	sc_archive_name(archive, SC_ARCHIVE_SEALED, prefix);
 	bound_key(archive, first, after);
 	bound_key(archive, next, before);
-	return sc_store_list(archive->store, &what, each_segment, &listing, err);
+	return sc_store_list(archive->store, &what, each_item, &listing, err);
+}
+
+int sc_archive_each(const struct sc_archive *archive, const char *directory, sc_store_each *each,
+		    void *arg, struct sc_err *err)
+{
+	const struct sc_store_listing what = { .prefix = SC_NAME_KEY(archive, directory) };
+
+	return sc_store_list(archive->store, &what, each, arg, err);
+}
+
+int sc_archive_list_pieces(const struct sc_archive *archive, struct sc_archive_items *into,
+			   struct sc_err *err)
+{
+	struct range_listing listing = { archive, UINT64_MAX, into, true };
+
+	return sc_archive_each(archive, SC_ARCHIVE_JOURNAL, each_item, &listing, err);
 }

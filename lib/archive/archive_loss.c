@@ -57,6 +57,14 @@ int sc_archive_find_unseen(const struct sc_archive_epoch *epoch,
 	return rc;
 }
 
+struct sc_archive_item sc_archive_lost_item(const struct sc_archive *archive, uint64_t first,
+					    uint64_t next)
+{
+	return (struct sc_archive_item){
+		.first = first, .last = next - 1, .epoch = sc_archive_tag(archive), .unseen = true
+	};
+}
+
 int sc_archive_lose_damaged(const struct sc_archive *archive, const struct sc_archive_epoch *epoch,
 			    const struct sc_archive_items *segments,
 			    struct sc_archive_items *unseen, struct sc_err *err)

@@ -37,23 +37,6 @@ static int record_damage(const struct move *m, const struct sc_archive_item *ite
 	return rc < 0 ? rc : sc_damage_add(m->from->log, m->damage, err);
 }
 
-/* FD has the bytes of ITEM, the object KEY. */
-static int verify_object(const struct move *m, const struct sc_archive_item *item, int fd,
-			 const char *key, struct sc_err *err)
-{
-	struct sc_segment *segment = NULL;
-	struct sc_hash chain;
-	int rc;
-
-	if (item->piece)
-		return sc_archive_blocks_chain(m->from, item, &chain, err);
-	rc = sc_segment_open_fd(fd, key, &segment, err);
-	if (rc == 0)
-		rc = sc_segment_verify(segment, err);
-	sc_segment_close(segment);
-	return rc;
-}
-
 /* A read of ITEM has failed with ERR. The next may succeed, so a part of a last copy is not enough. */
 static int refuse_unread(const struct move *m, const struct sc_archive_item *item,
 			 struct sc_err *err)
@@ -74,16 +57,16 @@ static int refuse_unread(const struct move *m, const struct sc_archive_item *ite
 static int copy_object(const struct move *m, const char *name, const struct sc_archive_item *item,
 		       struct sc_err *err)
 {
+	const char *to = SC_NAME_KEY(m->to, name);
 	const bool is_last_copy = item && item->first < sc_settings_of(m->to->log)->floor.offset;
-	char from[SC_ARCHIVE_KEY], to[SC_ARCHIVE_KEY];
+	const char *from = SC_NAME_KEY(m->from, name);
+	struct sc_hash chain;
 	bool is_damaged;
 	off_t size;
 	int fd = memfd_create("sc-move", MFD_CLOEXEC), rc;
 
 	if (fd < 0)
 		return sc_err_sys(err, SC_E_IO, errno, TRIED);
-	sc_archive_name(m->from, name, from);
-	sc_archive_name(m->to, name, to);
 	rc = sc_store_copy(m->from->store, from, fd, "memory", NULL, err);
 	if (rc < 0 && is_last_copy && !m->accept_loss && sc_damage_caused(err)) {
 		sc_close(&fd);
@@ -91,7 +74,8 @@ static int copy_object(const struct move *m, const char *name, const struct sc_a
 	}
 	size = lseek(fd, 0, SEEK_END);
 	if (rc == 0 && item)
-		rc = verify_object(m, item, fd, from, err);
+		rc = item->piece ? sc_archive_blocks_chain(m->from, item, &chain, err)
+				 : sc_segment_verify_fd(fd, from, err);
 	is_damaged = rc < 0 && item && sc_damage_caused(err);
 	if (is_damaged)
 		rc = record_damage(m, item, err);
@@ -105,65 +89,32 @@ static int copy_object(const struct move *m, const char *name, const struct sc_a
 	return rc;
 }
 
-static int copy_segment(const struct move *m, const struct sc_archive_item *item,
-			struct sc_err *err)
+static int copy_item(const struct move *m, const struct sc_archive_item *item, struct sc_err *err)
 {
-	char key[SC_ARCHIVE_KEY];
-
-	sc_archive_key(m->from, item, key);
-	return copy_object(m, key + strlen(m->from->prefix), item, err);
-}
-
-static int copy_hidden(const struct move *m, const struct sc_archive_item *damaged,
-		       struct sc_err *err)
-{
-	struct sc_archive_items hidden = { .items = NULL };
-	int rc = sc_hidden_list(m->from, *damaged, &hidden, err);
-
-	for (size_t i = 0; rc == 0 && i < hidden.count; i++)
-		rc = copy_segment(m, &hidden.items[i], err);
-	free(hidden.items);
-	return rc;
-}
-
-static int copy_piece(const struct move *m, struct sc_archive_item piece, struct sc_err *err)
-{
-	char key[SC_ARCHIVE_KEY];
-
-	piece.piece = true;
-	sc_archive_ship_key(m->from, &piece, key);
-	return copy_object(m, key + strlen(m->from->prefix), &piece, err);
-}
-
-static int collect_piece(void *arg, const struct sc_store_item *object, struct sc_err *err)
-{
-	struct sc_archive_found *found = arg;
-	struct sc_archive_item piece;
-
-	if (!sc_archive_ship_parse(found->archive, object, &piece))
-		return 0;
-	return sc_archive_append(&found->ships, &piece, err);
+	return copy_object(m, SC_ITEM_KEY(m->from, item) + strlen(m->from->prefix), item, err);
 }
 
 /* An interrupted merge leaves the small pieces, which MERGED hides. */
-static int copy_parts(const struct move *m, struct sc_archive_item merged, struct sc_err *err)
+static bool is_part(const struct sc_archive_item *piece, const struct sc_archive_item *merged)
 {
-	struct sc_archive_found found = { .archive = m->from };
-	char prefix[SC_ARCHIVE_KEY];
-	struct sc_store_listing what = { .prefix = prefix };
-	int rc;
+	const bool is_inside = piece->first >= merged->first && piece->last <= merged->last;
 
-	sc_archive_name(m->from, SC_ARCHIVE_JOURNAL, prefix);
-	rc = sc_store_list(m->from->store, &what, collect_piece, &found, err);
-	for (size_t i = 0; rc == 0 && i < found.ships.count; i++) {
-		const struct sc_archive_item piece = found.ships.items[i];
-		const bool is_inside = piece.first >= merged.first && piece.last <= merged.last;
-		const bool is_smaller = piece.last - piece.first < merged.last - merged.first;
+	return is_inside && piece->last - piece->first < merged->last - merged->first;
+}
 
-		if (is_inside && is_smaller)
-			rc = copy_piece(m, piece, err);
-	}
-	free(found.ships.items);
+/* Copies ITEM and, if it is damaged, the objects that it hides. */
+static int copy_rows(const struct move *m, const struct sc_archive_item *item, struct sc_err *err)
+{
+	struct sc_archive_items hidden = { .items = NULL };
+	int rc = copy_item(m, item, err);
+
+	if (rc == 0 && sc_archive_has_item(&m->from->damaged, item))
+		rc = item->piece ? sc_archive_list_pieces(m->from, &hidden, err)
+				 : sc_hidden_list(m->from, *item, &hidden, err);
+	for (size_t i = 0; rc == 0 && i < hidden.count; i++)
+		if (!item->piece || is_part(&hidden.items[i], item))
+			rc = copy_item(m, &hidden.items[i], err);
+	free(hidden.items);
 	return rc;
 }
 
@@ -188,20 +139,11 @@ static int copy_objects(const struct move *m, struct sc_err *err)
 	struct sc_archive_epoch epoch = from->epoch;
 	int rc = sc_store_check_conditions(sc_archive_writable(m->to), m->to->prefix, err);
 
-	for (size_t i = 0; rc == 0 && i < from->count && from->items[i].last < m->end; i++) {
-		rc = copy_segment(m, &from->items[i], err);
-		if (rc == 0 && sc_archive_has_item(&from->damaged, &from->items[i]))
-			rc = copy_hidden(m, &from->items[i], err);
-	}
+	for (size_t i = 0; rc == 0 && i < from->count && from->items[i].last < m->end; i++)
+		rc = copy_rows(m, &from->items[i], err);
 	for (size_t i = 0; rc == 0 && i < from->ships.count && from->ships.items[i].last < m->end;
-	     i++) {
-		struct sc_archive_item piece = from->ships.items[i];
-
-		piece.piece = true;
-		rc = copy_piece(m, piece, err);
-		if (rc == 0 && sc_archive_has_item(&from->damaged, &piece))
-			rc = copy_parts(m, piece, err);
-	}
+	     i++)
+		rc = copy_rows(m, &from->ships.items[i], err);
 	if (rc == 0)
 		rc = copy_object(m,
 				 from->files[SC_FILE_LOG] ? SC_LOG_SETTINGS_COPY : SC_ARCHIVE_LOG,
@@ -219,12 +161,10 @@ static int copy_objects(const struct move *m, struct sc_err *err)
 static int open_source(struct move *m, const struct sc_store_settings *settings, struct sc_err *err)
 {
 	const struct sc_archive_record *record = &m->to->record;
-	char url[SC_ARCHIVE_URL_SIZE];
-	int rc;
+	int rc = sc_archive_open_only(m->to->log, SC_RECORD_DIRECTORY(record),
+				      sc_archive_record_name(record), settings,
+				      SC_ARCHIVE_DRY | SC_ARCHIVE_ALL_PAGES, &m->from, err);
 
-	sc_archive_record_directory(record, url);
-	rc = sc_archive_open_only(m->to->log, url, sc_archive_record_name(record), settings,
-				  SC_ARCHIVE_DRY | SC_ARCHIVE_ALL_PAGES, &m->from, err);
 	if (rc == 0)
 		rc = sc_archive_refresh(m->from, err); /* without the cache */
 	return rc < 0 ? rc : sc_holdings_check_present(m->from, err);
@@ -273,8 +213,6 @@ static int warn_of_uncopied(const struct move *m, uint64_t fork, struct sc_err *
 	struct sc_offsets left = { m->end, fork };
 	struct sc_archive_item item;
 
-	if (!m->to->warn)
-		return 0;
 	if (sc_archive_object_at(m->from, m->end, &item))
 		left.first = item.first;
 	warn_of_deleted(m, left);

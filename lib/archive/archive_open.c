@@ -67,7 +67,6 @@ static int list(struct sc_archive *archive, unsigned how, struct sc_err *err)
 static int relocate(struct sc_archive *archive, struct sc_err *err)
 {
 	struct sc_archive_record *record = &archive->record;
-	char directory[SC_ARCHIVE_URL_SIZE];
 	size_t len = strlen(record->url);
 	struct sc_log_state state;
 	int rc = sc_log_state(archive->log, &state, err);
@@ -76,10 +75,9 @@ static int relocate(struct sc_archive *archive, struct sc_err *err)
 		sc_ranges_clip(&record->held, 0, state.floor);
 	if (rc < 0 || strncmp(archive->url, record->url, len) != 0 || archive->url[len] != '/')
 		return rc;
-	sc_archive_record_directory(record, directory);
 	sc_err_set(err, SC_E_CONFIG, TRIED, "'%s' would be inside its archive", archive->url);
 	sc_log_err(archive->log, err);
-	sc_err_next(err, "omit the log's name: use --archive %s", directory);
+	sc_err_next(err, "omit the log's name: use --archive %s", SC_RECORD_DIRECTORY(record));
 	return SC_E_CONFIG;
 }
 
@@ -87,8 +85,6 @@ static void warn_of_unknown_archive(const struct sc_archive *archive)
 {
 	struct sc_err warning;
 
-	if (!archive->warn)
-		return;
 	sc_err_set(&warning, SC_E_PARTIAL, "starting a new archive for",
 		   "any rows that it has deleted or cannot read are only in the former one");
 	sc_log_err(archive->log, &warning);
@@ -230,7 +226,7 @@ static int warn_of_rows_left(const struct sc_archive *archive, struct sc_err *er
 static int start_over(struct sc_archive *archive, struct sc_err *err)
 {
 	struct sc_archive_record *record = &archive->record;
-	const int rc = archive->warn ? warn_of_rows_left(archive, err) : 0;
+	const int rc = warn_of_rows_left(archive, err);
 
 	record->url[0] = record->owner[0] = 0;
 	record->start = record->expiring = 0;
@@ -328,13 +324,12 @@ int sc_archive_open_owned(struct sc_log *log, const struct sc_store_settings *se
 {
 	struct sc_archive_record record = { .epoch = 0 };
 	struct sc_archive *archive = NULL;
-	char url[SC_ARCHIVE_URL_SIZE];
 	int rc = sc_archive_record_read(log, &record, err);
 
 	if (rc == 0 && record.url[0]) {
-		sc_archive_record_directory(&record, url);
-		rc = sc_archive_open_only(log, url, sc_archive_record_name(&record), settings, how,
-					  &archive, err);
+		rc = sc_archive_open_only(log, SC_RECORD_DIRECTORY(&record),
+					  sc_archive_record_name(&record), settings, how, &archive,
+					  err);
 	}
 	/* A renamed log cannot be told from a copy of one that still writes there. */
 	if (archive && !sc_archive_observes(archive) && record.epoch &&
@@ -346,25 +341,19 @@ int sc_archive_open_owned(struct sc_log *log, const struct sc_store_settings *se
 	return finish(archive, rc, ret_archive);
 }
 
-/* The command line names no archive, so the message has to say why one is needed. */
-static void explain_recorded(struct sc_err *err)
-{
-	if (err)
-		sc_err_next(
-			err,
-			"the log is archived, so no rows are removed without --drop-unarchived%s%s",
-			err->next[0] ? "; " : "", sc_err_advice(err));
-}
-
 int sc_archive_open_recorded(struct sc_log *log, const struct sc_store_settings *settings,
 			     unsigned how, struct sc_archive **ret_archive, struct sc_err *err)
 {
 	int rc = sc_archive_open_owned(log, settings, how, ret_archive, err);
 
-	if (rc < 0)
-		explain_recorded(err);
-	else if (*ret_archive && !sc_archive_is_dry(*ret_archive) &&
-		 !sc_archive_observes(*ret_archive))
+	/* The command line names no archive, so the message has to say why one is needed. */
+	if (rc < 0 && err)
+		sc_err_next(
+			err,
+			"the log is archived, so no rows are removed without --drop-unarchived%s%s",
+			err->next[0] ? "; " : "", sc_err_advice(err));
+	if (rc >= 0 && *ret_archive && !sc_archive_is_dry(*ret_archive) &&
+	    !sc_archive_observes(*ret_archive))
 		sc_archive_sweep(*ret_archive);
 	return rc;
 }

@@ -135,15 +135,14 @@ int sc_archive_write_epoch(struct sc_archive *archive, const struct sc_archive_e
 {
 	const char *condition = archive->epoch.etag[0] ? archive->epoch.etag : SC_STORE_ABSENT;
 	struct sc_store_info info;
-	char key[SC_ARCHIVE_KEY];
 	struct sc_bytes text;
 	int rc;
 
-	sc_archive_name(archive, SC_ARCHIVE_EPOCH, key);
 	sc_bytes_init(&text, 64u << 10);
 	rc = epoch_text(archive, now, &text)
 		     ? sc_err_nomem(err, TRIED)
-		     : sc_store_put(sc_archive_writable(archive), key, text.data, text.len,
+		     : sc_store_put(sc_archive_writable(archive),
+				    SC_NAME_KEY(archive, SC_ARCHIVE_EPOCH), text.data, text.len,
 				    condition, &info, err);
 	sc_bytes_done(&text);
 	if (rc < 0)
@@ -293,10 +292,9 @@ static int publish_once(struct sc_archive *archive, const struct sc_bytes *text,
 	uint64_t epoch = 0, hash = XXH3_64bits(text->data, text->len);
 	bool cached = archive->list_etag[0] != 0;
 	struct sc_store_info info;
-	char key[SC_ARCHIVE_KEY];
+	const char *key = SC_NAME_KEY(archive, SC_ARCHIVE_LIST);
 	int rc;
 
-	sc_archive_name(archive, SC_ARCHIVE_LIST, key);
 	rc = cached ? 0 : fetch_list(archive, key, &epoch, err);
 	/* the question after the look: who takes over replaces the list, so what was read is then
 	 * either his, or the condition fails */

@@ -111,10 +111,9 @@ static int replace_damaged(struct sc_archive *archive, int fd, struct sc_archive
 static int put_segment(struct sc_archive *archive, int fd, struct sc_archive_item *item,
 		       const char *path, bool *there, struct sc_err *err)
 {
-	char key[SC_ARCHIVE_KEY];
+	const char *key = SC_ITEM_KEY(archive, item);
 	int rc = *there ? SC_E_BUSY : sc_archive_fence(archive, err);
 
-	sc_archive_key(archive, item, key);
 	if (rc == 0 && archive->unswept)
 		sc_archive_sweep_store(archive);
 	if (rc == 0)
@@ -218,9 +217,7 @@ static bool was_accepted(struct sc_archive *archive, uint64_t first, uint64_t la
 static void note_hole(struct sc_archive *archive, uint64_t first, uint64_t last,
 		      const struct sc_archive_options *o)
 {
-	const struct sc_archive_item hole = {
-		.first = first, .last = last, .epoch = sc_archive_tag(archive), .unseen = true
-	};
+	const struct sc_archive_item hole = sc_archive_lost_item(archive, first, last + 1);
 
 	if (sc_log_store(archive->log) && was_accepted(archive, first, last) &&
 	    sc_holdings_add(archive, first, last + 1, NULL) == 0)
@@ -235,11 +232,10 @@ static void tell_skipped(struct sc_archive *archive, const struct sc_sealed *old
 			 const struct sc_archive_options *o)
 {
 	const struct sc_edge first = SC_EDGE(oldest->first, oldest->rows_before);
-	struct sc_archive_state kept;
+	const struct sc_archive_state kept = sc_archive_state(archive);
 	struct sc_err ignored;
 	struct sc_edge end;
 
-	sc_archive_state(archive, &kept);
 	if (kept.first_offset == kept.next_offset || kept.next_offset >= oldest->first ||
 	    archive->listed_next >= oldest->first)
 		return;
@@ -414,10 +410,8 @@ static int note_unreadable(struct sc_archive *archive, const struct sc_ranges *d
 	int rc = damaged->count ? sc_log_state(archive->log, &state, err) : 0;
 
 	for (size_t i = 0; rc == 0 && i < damaged->count; i++) {
-		const struct sc_archive_item hole = { .first = damaged->items[i].first,
-						      .last = damaged->items[i].next - 1,
-						      .epoch = sc_archive_tag(archive),
-						      .unseen = true };
+		const struct sc_archive_item hole = sc_archive_lost_item(
+			archive, damaged->items[i].first, damaged->items[i].next);
 		struct sc_archive_item next;
 
 		if (hole.last >= state.sealed_next ||

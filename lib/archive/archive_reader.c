@@ -67,9 +67,8 @@ static int refuse(const struct sc_archive_reader *r, bool ahead, uint64_t bound,
 
 static int check_offset(const struct sc_archive_reader *r, struct sc_err *err)
 {
-	struct sc_archive_state state;
+	const struct sc_archive_state state = sc_archive_state(r->archive);
 
-	sc_archive_state(r->archive, &state);
 	if (r->offset < state.first_offset)
 		return refuse(r, false, state.first_offset, err);
 	if (r->offset > state.next_offset)
@@ -82,10 +81,10 @@ static int missing(const struct sc_archive_reader *r, uint64_t last, uint64_t fi
 		   struct sc_err *err)
 {
 	struct sc_archive_item item = { .first = last + 1, .last = first - 1 };
-	char file[1024], key[SC_ARCHIVE_KEY];
+	char file[1024];
 
-	sc_archive_key(r->archive, &item, key);
-	snprintf(file, sizeof(file), "%s/%s", sc_store_url(r->archive->store), key);
+	snprintf(file, sizeof(file), "%s/%s", sc_store_url(r->archive->store),
+		 SC_ITEM_KEY(r->archive, &item));
 	sc_err_set(err, SC_E_DATA, TRIED,
 		   "segments are missing: none holds the rows between offsets %llu and %llu; the "
 		   "last good "
@@ -211,16 +210,6 @@ static int look_again(struct sc_archive_reader *r, const struct sc_archive_item 
 	return rc < 0 ? rc : check_offset(r, err);
 }
 
-/* Before segment I, was something shipped that has the next row? */
-static bool is_shipped(const struct sc_archive_reader *r, size_t i)
-{
-	const struct sc_archive_items *ships = &r->archive->ships;
-	size_t j = sc_archive_at(ships->items, ships->count, r->offset);
-
-	return r->archive->items[i].first > r->offset && j < ships->count &&
-	       ships->items[j].first < r->archive->items[i].first;
-}
-
 static void take_piece(struct sc_archive_reader *r, struct sc_archive_blocks *blocks,
 		       const struct sc_archive_item *item)
 {
@@ -232,26 +221,20 @@ static void take_piece(struct sc_archive_reader *r, struct sc_archive_blocks *bl
 	r->whole = false;
 }
 
-/* Open the blocks with the next row. 1, or 0: there are none. */
-static int enter_ship(struct sc_archive_reader *r, struct sc_err *err)
+/* Opens PIECE, which has the next row. Returns 1. */
+static int enter_ship(struct sc_archive_reader *r, const struct sc_archive_item *piece,
+		      struct sc_err *err)
 {
-	struct sc_archive_items *ships = &r->archive->ships;
 	struct sc_archive_blocks *blocks = NULL;
-	size_t j = sc_archive_at(ships->items, ships->count, r->offset);
 	int rc = 0;
 
-	if (j == ships->count)
-		return 0;
-	if (!r->chained && ships->items[j].first > r->offset)
-		rc = chain_before(r, ships->items[j].first, err);
+	if (!r->chained && piece->first > r->offset)
+		rc = chain_before(r, piece->first, err);
 	if (rc == 0)
-		rc = sc_archive_blocks_open_ahead(r->archive, &ships->items[j], r->ahead, &blocks,
-						  err);
-	if (rc < 0) {
-		sc_archive_blocks_close(blocks);
+		rc = sc_archive_blocks_open(r->archive, piece, r->ahead, &blocks, err);
+	if (rc < 0)
 		return rc;
-	}
-	take_piece(r, blocks, &ships->items[j]);
+	take_piece(r, blocks, piece);
 	return 1;
 }
 
@@ -274,7 +257,7 @@ static int enter(struct sc_archive_reader *r, struct sc_err *err)
 {
 	struct sc_archive *archive = r->archive;
 	struct sc_archive_segment *segment = NULL;
-	struct sc_archive_item *item;
+	struct sc_archive_item *item, next;
 	size_t i;
 	int rc;
 
@@ -288,19 +271,18 @@ static int enter(struct sc_archive_reader *r, struct sc_err *err)
 			return rc;
 		if (r->offset < sc_archive_lost_start(archive).next)
 			return missing(r, r->offset - 1, sc_archive_lost_start(archive).next, err);
-		i = sc_archive_item_of(archive, r->offset);
-		if (i == archive->count || is_shipped(r, i)) {
-			const struct sc_archive_items *ships = &archive->ships;
-
-			rc = enter_ship(r, err);
-			i = sc_archive_at(ships->items, ships->count, r->offset);
+		if (!sc_archive_object_at(archive, r->offset, &next))
+			return 0;
+		if (next.piece) {
+			rc = enter_ship(r, &next, err);
 			if (rc != SC_E_NOLOG)
 				return rc;
-			rc = look_again(r, &ships->items[i], &r->gone_ship, err);
+			rc = look_again(r, &next, &r->gone_ship, err);
 			if (rc < 0)
 				return rc;
 			continue;
 		}
+		i = sc_archive_item_of(archive, r->offset);
 		item = &archive->items[i];
 		rc = sc_archive_segment_open_ahead(
 			archive, item, r->ahead, r->index_bytes ? r->index_bytes : SC_SEGMENT_TAIL,
@@ -361,7 +343,7 @@ static bool take_spare_piece(struct sc_archive_reader *r, const struct sc_err *w
 
 	if (r->blocks || j == ships->count)
 		return false;
-	if (sc_archive_blocks_open(r->archive, &ships->items[j], &blocks, &ignored) < 0 ||
+	if (sc_archive_blocks_open(r->archive, &ships->items[j], NULL, &blocks, &ignored) < 0 ||
 	    !seek_block(r, blocks, last, &run, &chain)) {
 		sc_archive_blocks_close(blocks);
 		return false;
@@ -388,7 +370,7 @@ static int stand_in(struct sc_archive_reader *r, const struct sc_err *err)
 		take_segment(r, segment, &item);
 	else if (!take_spare_piece(r, err))
 		return err->code;
-	if (r->archive->warn && r->archive->role == SC_ROLE_READER) {
+	if (r->archive->role == SC_ROLE_READER) {
 		struct sc_err warning = *err;
 
 		sc_err_next(&warning, "reading these rows from another object");
@@ -413,7 +395,7 @@ static int open_reader(struct sc_archive *archive, uint64_t from, uint64_t end, 
 	err = err ? err : &own;
 	r->hash = hash;
 	rc = sc_archive_widen(archive, from, err);
-	sc_archive_state(archive, &state);
+	state = sc_archive_state(archive);
 	r->archive = archive;
 	r->offset = from ? from : state.first_offset;
 	if (r->offset < end)
@@ -464,14 +446,12 @@ static int finish(struct sc_archive_reader *r, struct sc_err *err)
 	int rc = 0;
 
 	if (r->hash && r->whole && !sc_hash_matches(r->hash, &info->hash)) {
-		char key[SC_ARCHIVE_KEY];
 
-		sc_archive_key(r->archive, &r->item, key);
 		rc = sc_err_set(err, SC_E_DATA, TRIED,
 				"the lines do not match their checksum; the last good "
 				"offset is %llu",
 				(unsigned long long)(r->first - 1));
-		sc_archive_err(r->archive, key, err);
+		sc_archive_err(r->archive, SC_ITEM_KEY(r->archive, &r->item), err);
 		sc_err_field_u64(err, "last_good", r->first - 1);
 	}
 	r->before_last = r->last;

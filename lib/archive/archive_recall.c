@@ -22,12 +22,9 @@ static int lose(struct sc_archive *archive, const struct sc_ranges *rows, struct
 	int rc = 0;
 
 	for (size_t i = 0; rc == 0 && i < rows->count; i++) {
-		const struct sc_archive_item item = {
-			.first = MAX(rows->items[i].first, gap.first),
-			.last = MIN(rows->items[i].next, gap.next) - 1,
-			.epoch = sc_archive_tag(archive),
-			.unseen = true,
-		};
+		const struct sc_archive_item item = sc_archive_lost_item(
+			archive, MAX(rows->items[i].first, gap.first),
+			MIN(rows->items[i].next, gap.next));
 
 		if (item.first <= item.last)
 			rc = sc_archive_shelve(&archive->unseen, &item, err);
@@ -66,11 +63,7 @@ static int lacks_rows(const struct recall *r, size_t i, struct sc_offsets gap, s
 				    SC_EDGE(gap.first, before.rows_after + shipped + explained),
 				    SC_EDGE(gap.next, after.rows_before)) == SC_JOIN_LOST;
 	/* A neighbour that cannot be read has no count to compare. */
-	if (rc == SC_E_NOLOG || sc_damage_caused(&why) || sc_err_has_cause(&why, SC_CAUSE_OFFLINE))
-		return 0;
-	if (err)
-		*err = why;
-	return rc;
+	return sc_archive_tolerate(rc, &why, err);
 }
 
 /* Examines the offsets before segment I, or after the last one. */
@@ -95,7 +88,6 @@ static int recall_gap(const struct recall *r, size_t i, struct sc_err *err)
 
 static int find_explained(struct recall *r, struct sc_err *err)
 {
-	const struct sc_archive_items *damaged = &r->archive->unseen;
 	struct sc_losses losses = { .latest_us = 0 };
 	int rc = sc_losses_read(r->archive->log, &losses, err);
 
@@ -107,9 +99,8 @@ static int find_explained(struct recall *r, struct sc_err *err)
 		rc = sc_ranges_add_all(&r->explained, &losses.rows[SC_LOSS_UNEXPLAINED], err);
 	if (rc == 0)
 		rc = sc_ranges_add_all(&r->explained, &r->archive->record.lost, err);
-	for (size_t i = 0; rc == 0 && i < damaged->count; i++)
-		rc = sc_ranges_add(&r->explained, damaged->items[i].first,
-				   damaged->items[i].last + 1, err);
+	if (rc == 0)
+		rc = sc_archive_add_ranges(&r->explained, &r->archive->unseen, err);
 	sc_losses_done(&losses);
 	return rc;
 }
@@ -185,10 +176,5 @@ void sc_archive_recall_start(struct sc_archive *archive, uint64_t first, uint64_
 		first = first_unexpired(archive);
 	first = skip_accepted(archive, first);
 	if (first < next)
-		archive->recalled = (struct sc_archive_item){
-			.first = first,
-			.last = next - 1,
-			.epoch = sc_archive_tag(archive),
-			.unseen = true,
-		};
+		archive->recalled = sc_archive_lost_item(archive, first, next);
 }

@@ -57,9 +57,7 @@ static int read_stored(struct sc_archive *archive, struct stored *s, struct sc_e
 		s->is_copy = read_one(archive, SC_LOG_SETTINGS_COPY, s, NULL, &ignored) == 0;
 	if (s->is_copy)
 		sc_archive_note_bad(archive, SC_FILE_LOG, &why);
-	else if (rc < 0 && err)
-		*err = why;
-	return s->is_copy ? 0 : rc;
+	return s->is_copy ? 0 : sc_archive_pass(rc, &why, err);
 }
 
 int sc_archive_read_id(struct sc_archive *archive, struct sc_err *err)
@@ -136,10 +134,8 @@ static int compare(struct sc_archive *archive, struct stored *s, struct sc_err *
 		return 0;
 	if (rc == SC_E_DATA)
 		return admit_damaged(archive, &why, err);
-	if (rc < 0 && err)
-		*err = why;
 	if (rc < 0)
-		return rc;
+		return sc_archive_pass(rc, &why, err);
 	sc_meta_text(&s->root, "stream_id", id, sizeof(id));
 	if (strcmp(id, archive->stream_id) != 0 ||
 	    !sc_retention_read(&s->root, &archive->retention))
@@ -182,12 +178,10 @@ static int make_text(const struct sc_archive *archive, struct sc_bytes *text, st
 static int put_file(struct sc_archive *archive, enum sc_archive_file file, struct sc_span text,
 		    const char *only_if, struct sc_err *err)
 {
-	char key[SC_ARCHIVE_KEY];
-	int rc;
+	int rc = sc_store_put(sc_archive_writable(archive),
+			      SC_NAME_KEY(archive, sc_archive_file_name(file)), text.data, text.len,
+			      only_if, NULL, err);
 
-	sc_archive_name(archive, sc_archive_file_name(file), key);
-	rc = sc_store_put(sc_archive_writable(archive), key, text.data, text.len, only_if, NULL,
-			  err);
 	if (rc == 0)
 		sc_archive_note_written(archive, file);
 	return rc;
@@ -236,7 +230,7 @@ static void warn_of_stricter(const struct sc_archive *archive, const struct stor
 	struct sc_err warning;
 	uint64_t epoch = 1;
 
-	if (!s->text.len || !archive->warn || sc_log_store(archive->log))
+	if (!s->text.len || sc_log_store(archive->log))
 		return;
 	sc_json_get_u64(&s->root, "epoch", &epoch);
 	if (epoch == archive->record.epoch || sc_archive_has_newer_limits(archive) ||

@@ -159,19 +159,10 @@ int sc_archive_delete_spare(struct sc_archive *archive, const char *key, struct 
 
 	if (rc != SC_E_NOAUTH)
 		return rc;
-	if (archive->warn && err)
+	if (err)
 		archive->warn(err);
 	sc_err_clear(err);
 	return 1;
-}
-
-static int delete_piece(struct sc_archive *archive, const struct sc_archive_item *item,
-			struct sc_err *err)
-{
-	char key[SC_ARCHIVE_KEY];
-
-	sc_archive_ship_key(archive, item, key);
-	return sc_archive_delete_spare(archive, key, err);
 }
 
 /*
@@ -190,7 +181,7 @@ static int remove_covered(struct sc_archive *archive, const struct sc_archive_it
 		if (old->first < item->first || old->last > item->last ||
 		    (old->first == item->first && old->last == item->last))
 			continue;
-		rc = delete_piece(archive, old, err);
+		rc = sc_archive_delete_spare(archive, SC_ITEM_KEY(archive, old), err);
 	}
 	return rc < 0 ? rc : 0;
 }
@@ -204,7 +195,7 @@ static int put_piece(struct sc_archive *archive, const struct sc_piece *piece,
 
 	if (rc != 1)
 		return rc;
-	sc_archive_ship_key(archive, item, key);
+	sc_archive_key(archive, item, key);
 	rc = sc_archive_fence(archive, err);
 	if (rc == 0)
 		rc = sc_store_put_fd(sc_archive_writable(archive), key, fd, piece->from,
@@ -228,7 +219,8 @@ static int ship_piece(struct sc_archive *archive, const struct sc_piece *piece,
 	struct sc_archive_item item = { .first = piece->first,
 					.last = piece->last,
 					.epoch = sc_archive_tag(archive),
-					.bytes = piece->to - piece->from };
+					.bytes = piece->to - piece->from,
+					.piece = true };
 	int rc = sc_archive_is_dry(archive) ? 1 : put_piece(archive, piece, &item, err);
 
 	if (rc != 1)
@@ -367,7 +359,7 @@ static uint64_t first_row_of(struct sc_archive *archive, const struct sc_archive
 	struct sc_block block = { .rows = 0 };
 	struct sc_err ignored;
 	const char *data;
-	bool is_read = sc_archive_blocks_open(archive, piece, &blocks, &ignored) == 0;
+	bool is_read = sc_archive_blocks_open(archive, piece, NULL, &blocks, &ignored) == 0;
 
 	while (is_read && !block.rows)
 		is_read = sc_archive_blocks_next(blocks, &block, &data, &ignored) == 1;
@@ -395,14 +387,13 @@ static int is_needed(struct sc_archive *archive, struct sc_archive_item piece, s
 static int is_undeletable(struct sc_archive *archive, const struct sc_archive_item *piece,
 			  struct sc_err *err)
 {
-	char key[SC_ARCHIVE_KEY];
-
 	if (sc_ranges_overlap(&archive->uploaded, piece->last, piece->last + 1))
 		return 0;
 	if (archive->damaged.count) /* only that download shows a damaged piece to be harmless */
 		return 0;
-	sc_archive_name(archive, SC_ARCHIVE_JOURNAL "permission-check" SC_ARCHIVE_BLOCKS, key);
-	return sc_archive_delete_spare(archive, key, err);
+	return sc_archive_delete_spare(
+		archive,
+		SC_NAME_KEY(archive, SC_ARCHIVE_JOURNAL "permission-check" SC_ARCHIVE_BLOCKS), err);
 }
 
 /*
@@ -439,55 +430,32 @@ static int find_spare(struct sc_archive *archive, uint64_t below, struct sc_remo
 	return rc < 0 ? rc : 0;
 }
 
-/* Objects that are to go. */
-struct sweep {
-	struct sc_archive *archive;
-	struct sc_archive_items go;
-};
-
-static bool stays(const struct sc_archive *archive, const struct sc_archive_item *item)
-{
-	const struct sc_archive_items *ships = &archive->ships;
-	size_t i = sc_archive_at(ships->items, ships->count, item->last);
-
-	return i < ships->count && ships->items[i].first == item->first &&
-	       ships->items[i].last == item->last && !ships->items[i].spare;
-}
-
-static int each_spare(void *arg, const struct sc_store_item *object, struct sc_err *err)
-{
-	struct sweep *s = arg;
-	struct sc_archive_item item;
-
-	if (!sc_archive_ship_parse(s->archive, object, &item))
-		return 0;
-	if (stays(s->archive, &item))
-		return 0;
-	return sc_archive_append(&s->go, &item, err);
-}
-
 /* Deletes the spare pieces below NEXT, and those that count for nothing. */
 static int remove_spare(void *arg, uint64_t next, struct sc_err *err)
 {
 	struct sc_archive *archive = arg;
-	struct sweep s = { .archive = archive };
-	char prefix[SC_ARCHIVE_KEY];
-	struct sc_store_listing what = { .prefix = prefix };
+	struct sc_archive_items listed = { .items = NULL }, go = listed;
 	struct sc_archive_items *ships = &archive->ships;
 	size_t kept = 0;
 	int rc;
 
 	for (size_t i = 0; i < ships->count; i++)
 		ships->items[i].spare &= ships->items[i].last < next;
-	sc_archive_name(archive, SC_ARCHIVE_JOURNAL, prefix);
-	rc = sc_store_list(archive->store, &what, each_spare, &s, err);
+	rc = sc_archive_list_pieces(archive, &listed, err);
+	for (size_t i = 0; rc == 0 && i < listed.count; i++) {
+		const struct sc_archive_item *known = sc_archive_exact(ships, &listed.items[i]);
+
+		if (!known || known->spare)
+			rc = sc_archive_append(&go, &listed.items[i], err);
+	}
+	free(listed.items);
 	if (rc == 0)
-		rc = sc_gate_filter_pieces(archive, &s.go, err);
-	if (rc == 0 && s.go.count) /* after the listing, which may show a new owner's pieces */
+		rc = sc_gate_filter_pieces(archive, &go, err);
+	if (rc == 0 && go.count) /* after the listing, which may show a new owner's pieces */
 		rc = sc_archive_fence(archive, err);
-	for (size_t i = 0; rc == 0 && i < s.go.count; i++)
-		rc = delete_piece(archive, &s.go.items[i], err);
-	free(s.go.items);
+	for (size_t i = 0; rc == 0 && i < go.count; i++)
+		rc = sc_archive_delete_spare(archive, SC_ITEM_KEY(archive, &go.items[i]), err);
+	free(go.items);
 	if (rc < 0)
 		return rc;
 	archive->strays = false;

@@ -131,11 +131,8 @@ static bool needs_verifying(const struct sc_archive *archive, const struct sc_lo
 static int skip_damage(struct sc_archive *archive, size_t top, size_t *lowest, struct sc_err *err)
 {
 	struct sc_losses losses = { .latest_us = 0 };
-	struct sc_bytes text = SC_OUTAGES_TEXT;
-	int rc = sc_archive_outages_get(archive, &text, err);
+	int rc = sc_archive_losses_get(archive, &losses, err);
 
-	if (rc == 0)
-		rc = sc_losses_parse(sc_bytes_span(&text), &losses, err);
 	if (rc == SC_E_DATA) /* the owner repairs a damaged record */
 		rc = 0;
 	for (size_t at = top; rc == 0 && at > *lowest; at--) {
@@ -150,7 +147,6 @@ static int skip_damage(struct sc_archive *archive, size_t top, size_t *lowest, s
 			*lowest = at;
 	}
 	sc_losses_done(&losses);
-	sc_bytes_done(&text);
 	return rc == SC_E_DATA ? 0 : rc;
 }
 

@@ -68,13 +68,11 @@ int sc_archive_get_table_settings(struct sc_archive *archive,
 				  struct sc_tables_settings *ret_settings, struct sc_err *err)
 {
 	struct sc_tables_record record = { .settings.times = false };
-	char key[SC_ARCHIVE_KEY];
 	struct sc_bytes text;
 	int rc;
 
-	sc_archive_name(archive, SC_TABLES_RECORD, key);
 	sc_bytes_init(&text, SC_TABLES_RECORD_MAX);
-	rc = sc_store_get(archive->store, key, &text, NULL, err);
+	rc = sc_store_get(archive->store, SC_NAME_KEY(archive, SC_TABLES_RECORD), &text, NULL, err);
 	if (rc == 0)
 		rc = sc_tables_record_parse(sc_bytes_span(&text), archive->stream_id, &record);
 	sc_bytes_done(&text);
@@ -85,14 +83,13 @@ int sc_archive_get_table_settings(struct sc_archive *archive,
 int sc_archive_put_table_settings(struct sc_archive *archive,
 				  const struct sc_tables_settings *settings, struct sc_err *err)
 {
-	char key[SC_ARCHIVE_KEY];
+	const char *key = SC_NAME_KEY(archive, SC_TABLES_RECORD);
 	struct sc_bytes text;
 	int rc = sc_archive_fence(archive, err);
 
 	if (rc < 0)
 		return rc;
 	SC_EXPECT(archive->role == SC_ROLE_OWNER || archive->role == SC_ROLE_TABLE_WRITER);
-	sc_archive_name(archive, SC_TABLES_RECORD, key);
 	if (!settings)
 		return sc_store_delete(archive->store, key, err);
 	sc_bytes_init(&text, SC_TABLES_RECORD_MAX);

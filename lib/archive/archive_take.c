@@ -76,11 +76,10 @@ bool sc_archive_burn_add(struct sc_archive_epoch *now, const struct sc_archive_b
 static int check_gaps(struct sc_archive *archive, struct sc_err *err)
 {
 	const struct sc_archive_epoch *now = &archive->epoch;
-	struct sc_archive_state kept;
+	const struct sc_archive_state kept = sc_archive_state(archive);
 	struct sc_fork fork = { .offset = 0 };
 	int rc = sc_log_state(archive->log, &fork.log, err);
 
-	sc_archive_state(archive, &kept);
 	for (size_t i = 0;
 	     rc >= 0 && i < now->burn_count && now->burns[i].first <= kept.last_offset; i++) {
 		struct sc_log_point row;
@@ -109,11 +108,10 @@ static int check_part(struct sc_archive *archive, struct sc_err *err)
  * them. Otherwise 0. */
 static uint64_t unused_gap(struct sc_archive *archive)
 {
-	struct sc_archive_state kept;
+	const struct sc_archive_state kept = sc_archive_state(archive);
 	struct sc_log_point row;
 	uint64_t end;
 
-	sc_archive_state(archive, &kept);
 	end = kept.last_offset ? kept.last_offset + 1 : kept.first_offset;
 	return end < kept.next_offset && sc_log_locate(archive->log, end, &row, NULL) >= 0 &&
 			       row.offset < kept.next_offset
@@ -164,7 +162,7 @@ static int release_pieces(struct sc_archive *archive, uint64_t from, struct sc_e
 				sc_log_store(archive->log) ? "replicate" : "restore");
 			return SC_E_DATA;
 		}
-		if (archive->warn && err)
+		if (err)
 			archive->warn(err);
 		sc_err_clear(err);
 	}
@@ -194,7 +192,7 @@ static int find_fork(struct sc_archive *archive, uint64_t *ret_from, struct sc_e
 
 	if (rc < 0)
 		return rc;
-	sc_archive_state(archive, &kept);
+	kept = sc_archive_state(archive);
 	if (!gap) /* their entries in list.json are the record of the loss */
 		sealed = MAX(sealed, lost_end(archive, &log));
 	*ret_from = gap ? gap : MAX(kept.next_offset, sealed);
@@ -246,12 +244,11 @@ static int find_jump(struct sc_archive *archive, const struct sc_archive_seizure
 		     uint64_t *ret_jump, uint64_t *ret_least, struct sc_err *err)
 {
 	int64_t now_us = s->now_us ? s->now_us : sc_wall_us();
-	struct sc_archive_state kept;
+	struct sc_archive_state kept = sc_archive_state(archive);
 	struct sc_log_point first, last;
 	uint64_t pace;
 	int rc;
 
-	sc_archive_state(archive, &kept);
 	*ret_jump = *ret_least = 0;
 	if (s->no_jump || !archive->epoch.epoch)
 		return 0; /* nobody had it, or it is known what that one gave */
@@ -443,15 +440,13 @@ static void warn_of_later_start(const struct sc_archive *archive)
 {
 	const struct sc_archive_record *record = &archive->record;
 	const bool has_expired = record->start < archive->epoch.floor;
-	struct sc_archive_state kept;
 	struct sc_err warning;
 	uint64_t next;
 
-	if (!archive->warn || !record->start || !record->end || has_expired ||
-	    sc_log_store(archive->log))
+	if (!record->start || !record->end || has_expired || sc_log_store(archive->log))
 		return;
-	sc_archive_state(archive, &kept);
-	next = MIN(kept.first_offset, sc_settings_of(archive->log)->floor.offset);
+	next = MIN(sc_archive_state(archive).first_offset,
+		   sc_settings_of(archive->log)->floor.offset);
 	if (archive->unseen.count) /* those are reported as lost */
 		next = MIN(next, archive->unseen.items[0].first);
 	if (next <= record->start)
@@ -468,13 +463,10 @@ static void warn_of_later_start(const struct sc_archive *archive)
 /* The archive cannot show whether the restored log has rows. NEXT is this log's next offset. */
 static void warn_of_reuse(const struct sc_archive *archive, uint64_t next)
 {
-	struct sc_archive_state kept;
+	const struct sc_archive_state kept = sc_archive_state(archive);
 	struct sc_err warning;
 	uint64_t jump;
 
-	if (!archive->warn)
-		return;
-	sc_archive_state(archive, &kept);
 	jump = MAX(kept.next_offset, next) - next + SC_RESTORE_JUMP;
 	sc_err_set(&warning, SC_E_PARTIAL, "undoing a restore of",
 		   "both copies can assign the offsets from %llu on",

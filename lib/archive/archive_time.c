@@ -27,7 +27,7 @@ static int time_in_ship(struct sc_archive *archive, struct sc_archive_item *ship
 	struct sc_block block;
 	const char *data;
 	int64_t last_us = 0;
-	int rc = sc_archive_blocks_open(archive, ship, &blocks, err);
+	int rc = sc_archive_blocks_open(archive, ship, NULL, &blocks, err);
 
 	while (rc >= 0 && (rc = sc_archive_blocks_next(blocks, &block, &data, err)) == 1) {
 		if (block.rows)
@@ -194,10 +194,8 @@ int sc_archive_offset_at(struct sc_archive *archive, int64_t when_us, uint64_t *
 	if (rc != 0)
 		return rc < 0 ? rc : 0;
 	if (low == archive->count) {
-		struct sc_archive_state state;
 
-		sc_archive_state(archive, &state);
-		*ret_offset = state.next_offset;
+		*ret_offset = sc_archive_state(archive).next_offset;
 		return 0;
 	}
 	rc = sc_archive_segment_open(archive, &archive->items[low], &segment, err);
@@ -272,11 +270,10 @@ int sc_archive_time_bound(struct sc_archive *archive, const struct sc_range *ran
 int sc_archive_range(struct sc_archive *archive, const struct sc_range *range, uint64_t *ret_from,
 		     uint64_t *ret_end, struct sc_err *err)
 {
-	struct sc_archive_state state;
+	const struct sc_archive_state state = sc_archive_state(archive);
 	uint64_t from, end, at;
 	int rc;
 
-	sc_archive_state(archive, &state);
 	from = range->from ? range->from : state.first_offset;
 	end = state.next_offset;
 	if (range->to_given && range->to < end)
@@ -306,12 +303,11 @@ static int tail_row(struct sc_archive *archive, size_t i, uint64_t n, uint64_t *
 		    uint64_t *ret_rows, struct sc_err *err)
 {
 	struct sc_archive_reader *reader = NULL;
-	struct sc_archive_state kept;
+	const struct sc_archive_state kept = sc_archive_state(archive);
 	struct sc_run run;
 	uint64_t from = i ? archive->items[i - 1].last + 1 : 0, rows = 0;
 	int rc;
 
-	sc_archive_state(archive, &kept);
 	*ret_rows = 0;
 	if (!archive->ships.count || from >= kept.next_offset)
 		return 0;
@@ -487,7 +483,7 @@ int sc_archive_row_offset(struct sc_archive *archive, uint64_t row, uint64_t *re
 		rc = shipped_row(archive, row, &at, &rows, err);
 	if (rc < 0)
 		return rc;
-	sc_archive_state(archive, &state);
+	state = sc_archive_state(archive);
 	if (rc == 0)
 		at = state.next_offset;
 	*ret_offset = at > state.first_offset ? at : state.first_offset;

@@ -168,15 +168,14 @@ int sc_archive_note_read(struct sc_log *log, struct sc_archive_note *note, struc
 {
 	struct sc_bytes url = { .max = 1U << 16 }, shown = url;
 	struct sc_archive_record record = { .epoch = 0 };
-	char directory[SC_ARCHIVE_URL_SIZE];
 	int rc;
 
 	if (!sc_archive_note_is_stale(log, note)) /* also when it is no good: that is told once */
 		return 0;
 	rc = sc_archive_record_read(log, &record, err);
 	if (rc == 0 && record.url[0]) {
-		sc_archive_record_directory(&record, directory);
-		rc = sc_archive_url(directory, sc_archive_record_name(&record), &url, &shown, err);
+		rc = sc_archive_url(SC_RECORD_DIRECTORY(&record), sc_archive_record_name(&record),
+				    &url, &shown, err);
 	}
 	if (rc == 0 && strcmp(url.len ? url.data : "", note->url ? note->url : "") != 0) {
 		free(note->url);

@@ -61,17 +61,6 @@ const struct sc_archive_item *sc_archive_listed(const struct sc_archive *archive
 		       : NULL;
 }
 
-static int differs(const struct sc_archive *archive, const char *path, const char *key,
-		   struct sc_err *err)
-{
-	sc_err_set(err, SC_E_DATA, TRIED, "'%s/%s' has the name of '%s' but different contents",
-		   sc_store_url(archive->store), key, path);
-	sc_log_err(archive->log, err);
-	sc_err_next(err, "determine which is correct, and remove the other");
-	sc_err_field_str(err, "file", path);
-	return SC_E_DATA;
-}
-
 int sc_archive_compare(struct sc_archive *archive, int fd, uint64_t at, uint64_t len,
 		       const char *path, const char *key, struct sc_err *err)
 {
@@ -80,5 +69,12 @@ int sc_archive_compare(struct sc_archive *archive, int fd, uint64_t at, uint64_t
 
 	if (rc == 0)
 		rc = sc_store_verify(archive->store, key, len, sums.sha256, err);
-	return rc == SC_E_DATA ? differs(archive, path, key, err) : rc;
+	if (rc != SC_E_DATA)
+		return rc;
+	sc_err_set(err, SC_E_DATA, TRIED, "'%s/%s' has the name of '%s' but different contents",
+		   sc_store_url(archive->store), key, path);
+	sc_log_err(archive->log, err);
+	sc_err_next(err, "determine which is correct, and remove the other");
+	sc_err_field_str(err, "file", path);
+	return SC_E_DATA;
 }

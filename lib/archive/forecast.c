@@ -73,15 +73,6 @@ static const struct sc_archive_item *following(const struct sc_forecast *f,
 	return &items[i];
 }
 
-static void key_of(const struct sc_forecast *f, const struct sc_archive_item *item,
-		   char ret_key[SC_ARCHIVE_KEY])
-{
-	if (f->order == SC_FORECAST_SHIPPED)
-		sc_archive_ship_key(f->archive, item, ret_key);
-	else
-		sc_archive_key(f->archive, item, ret_key);
-}
-
 /* Where the tail begins, or the size of an object that is read without one. */
 static uint64_t body_bytes(const struct sc_forecast *f, const struct sc_archive_item *item)
 {
@@ -94,7 +85,7 @@ static void plan_range(const struct sc_forecast *f, struct plan *plan,
 {
 	if (at >= end || plan->count == plan->count_max)
 		return;
-	key_of(f, item, plan->keys[plan->count]);
+	sc_archive_key(f->archive, item, plan->keys[plan->count]);
 	plan->ranges[plan->count] = (struct sc_prefetch_range){ plan->keys[plan->count],
 								item->bytes, at, end - at };
 	plan->count++;
@@ -163,7 +154,7 @@ void sc_forecast_enter(struct sc_forecast *f, enum sc_forecast_order order,
 	f->wanted_bytes = body_bytes(f, item);
 	f->begun = false;
 	f->chose_version = false;
-	key_of(f, item, f->key);
+	sc_archive_key(f->archive, item, f->key);
 }
 
 void sc_forecast_opened(struct sc_forecast *f, const struct sc_segment *segment)

@@ -43,13 +43,10 @@ size_t sc_forecast_tail(struct sc_forecast *ahead, size_t tail_bytes, char ret_e
 size_t sc_forecast_read(struct sc_forecast *ahead, uint64_t at, size_t len, char etag[SC_STORE_ETAG_SIZE],
 		     void *ret_data);
 
-/* As sc_archive_segment_open and sc_archive_blocks_open. AHEAD outlives what they open. */
+/* As sc_archive_segment_open. AHEAD outlives the segment. */
 int sc_archive_segment_open_ahead(struct sc_archive *archive, struct sc_archive_item *item,
 				  struct sc_forecast *ahead, size_t tail_bytes,
 				  struct sc_archive_segment **ret_segment, struct sc_err *err);
-int sc_archive_blocks_open_ahead(struct sc_archive *archive, const struct sc_archive_item *item,
-				 struct sc_forecast *ahead, struct sc_archive_blocks **ret_blocks,
-				 struct sc_err *err);
 /* Whether the object's ETag is from a download, and so may be older than the call that opened it. */
 bool sc_forecast_chose_version(const struct sc_forecast *ahead);
 

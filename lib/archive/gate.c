@@ -31,11 +31,10 @@ static int matches_checksum(struct sc_archive *archive, enum sc_copy copy,
 			    const struct sc_archive_item *item, struct sc_err *err)
 {
 	const struct sc_sealed own = { .first = item->first, .last = item->last };
-	char key[SC_ARCHIVE_KEY];
+	const char *key = SC_ITEM_KEY(archive, item);
 	uint64_t size = 0;
 	int fd = -1, rc = 0;
 
-	sc_archive_key(archive, item, key);
 	if (sc_log_open_segment(archive->log, &own, &fd, &size, NULL) == 0 && size == item->bytes) {
 		rc = sc_archive_compare(archive, fd, 0, size, "", key, err);
 		/* Both can have the same damage, as on a file system that shares equal blocks. */
@@ -72,11 +71,9 @@ static int matches_rows(struct sc_archive *archive, const struct sc_archive_item
 static int matches_offline(struct sc_archive *archive, const struct sc_archive_item *item,
 			   struct sc_err *err)
 {
-	char key[SC_ARCHIVE_KEY];
-	int rc;
+	int rc = sc_store_is_unchanged(archive->store, SC_ITEM_KEY(archive, item), item->bytes,
+				       err);
 
-	sc_archive_key(archive, item, key);
-	rc = sc_store_is_unchanged(archive->store, key, item->bytes, err);
 	if (rc == SC_E_DATA)
 		return sc_archive_note_damaged(archive, item, err);
 	return rc < 0 ? rc : 1;
@@ -202,7 +199,6 @@ static int verify_piece(struct sc_archive *archive, struct sc_archive_item piece
 {
 	int rc;
 
-	piece.piece = true;
 	rc = sc_archive_verify_item(archive, piece, err);
 	if (rc == 0 || rc == SC_E_DATA || rc == SC_E_NOLOG)
 		return rc == 0;

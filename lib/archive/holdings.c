@@ -100,8 +100,8 @@ int sc_holdings_save(struct sc_archive *archive, struct sc_err *err)
 	if (is_follower(archive) && unseen->count)
 		end = MAX(end, unseen->items[unseen->count - 1].last + 1);
 	rc = sc_holdings_add(archive, 1, expired_end(archive), err);
-	for (size_t i = 0; rc == 0 && i < unseen->count; i++)
-		rc = sc_ranges_add(&lost, unseen->items[i].first, unseen->items[i].last + 1, err);
+	if (rc == 0)
+		rc = sc_archive_add_ranges(&lost, unseen, err);
 	archive->unsaved |= archive->relocated || record->unchecked || start != record->start ||
 			    end != record->end || lost.count != record->lost.count ||
 			    (lost.count && memcmp(lost.items, record->lost.items,

@@ -186,10 +186,8 @@ static bool was_shipped(const struct search *s, const struct sc_archive_item *it
 static bool ends_in_last_hole(const struct search *s, const struct sc_archive_item *item)
 {
 	const bool lacks_later_proof = s->fork->is_unproven || (s->met_damage && !s->has_common);
-	struct sc_archive_state state;
 
-	sc_archive_state(s->archive, &state);
-	if (item->last < state.last_offset && !lacks_later_proof)
+	if (item->last < sc_archive_state(s->archive).last_offset && !lacks_later_proof)
 		return false;
 	return sc_hole_end(s->archive->log, item->last);
 }
@@ -284,14 +282,14 @@ static int compare_segment(struct search *s, size_t i, struct sc_err *err)
 /* A piece is a part of a journal, so the store's checksum can show it without a download. */
 static bool is_in_journal(struct sc_archive *archive, const struct sc_archive_item *item)
 {
-	char path[PATH_MAX], key[SC_ARCHIVE_KEY];
+	char path[PATH_MAX];
 	struct sc_piece piece = { .journal = 0 };
 	int fd = -1, rc = sc_blocks_next(archive->log, item->first, &piece, NULL);
 
-	sc_archive_ship_key(archive, item, key);
 	if (rc == 1 && piece.first == item->first &&
 	    sc_blocks_open(archive->log, &piece, &fd, path, NULL) == 1)
-		rc = sc_archive_compare(archive, fd, piece.from, item->bytes, path, key, NULL);
+		rc = sc_archive_compare(archive, fd, piece.from, item->bytes, path,
+					SC_ITEM_KEY(archive, item), NULL);
 	else
 		rc = SC_E_DATA;
 	sc_close(&fd);
@@ -318,7 +316,6 @@ static int compare_piece(struct search *s, struct sc_archive_item item, struct s
 	rc = compare_rows(s, &item, err);
 	if (rc == SAME && chain == SC_CHAIN_OTHER)
 		s->archive->crossed_next = MAX(s->archive->crossed_next, item.last + 1);
-	item.piece = true;
 	if (rc == UNKNOWN && !was_shipped(s, &item))
 		return compare_in_hole(s, &item, &hash);
 	return rc;
@@ -482,9 +479,8 @@ static void search_successors(struct search *s)
 {
 	const struct sc_archive *archive = s->archive;
 	const struct sc_archive_record *record = &archive->record;
-	struct sc_archive_state state;
+	const struct sc_archive_state state = sc_archive_state(archive);
 
-	sc_archive_state(archive, &state);
 	for (size_t i = 0; i < archive->epoch.burn_count; i++) {
 		const struct sc_archive_burn *skip = &archive->epoch.burns[i];
 		const bool follows_backup = record->backup_next && skip->next > record->backup_next;
@@ -537,7 +533,7 @@ static bool is_writer(const struct search *s, uint64_t recorded_end)
 
 	if (!archive->epoch.epoch || strcmp(archive->epoch.owner, archive->record.owner) != 0)
 		return false;
-	sc_archive_state(archive, &state);
+	state = sc_archive_state(archive);
 	return state.last_offset >= s->log.floor || state.last_offset < recorded_end ||
 	       state.last_offset < sc_archive_status_shipped(archive);
 }

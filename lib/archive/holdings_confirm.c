@@ -33,10 +33,7 @@ int sc_holdings_refuse(const struct sc_archive *archive, int code, enum sc_cause
 
 static bool ends_before_log(const struct sc_archive *archive)
 {
-	struct sc_archive_state state;
-
-	sc_archive_state(archive, &state);
-	return state.next_offset < sc_settings_of(archive->log)->floor.offset;
+	return sc_archive_state(archive).next_offset < sc_settings_of(archive->log)->floor.offset;
 }
 
 /* Each object has failed a read, and the log will upload its own rows at those offsets. */
@@ -73,7 +70,7 @@ void sc_holdings_warn_if_unmatched(const struct sc_archive *archive)
 {
 	struct sc_err warning;
 
-	if (!archive->warn || !archive->is_unmatched || !may_have_other_history(archive))
+	if (!archive->is_unmatched || !may_have_other_history(archive))
 		return;
 	sc_err_set(&warning, SC_E_PARTIAL, "cannot verify the history of",
 		   "no common row can be compared with '%s'", archive->url);
@@ -99,8 +96,7 @@ static const char *location_of(const struct sc_archive *archive, char buffer[SC_
 		return sc_store_url(archive->store);
 	if (!archive->record.url[0])
 		return "DIR";
-	sc_archive_record_directory(&archive->record, buffer);
-	return buffer;
+	return sc_archive_record_directory(&archive->record, buffer);
 }
 
 /* The advice is LEAD, which ends with a condition, and then sc-seal with OPTIONS. */
@@ -140,14 +136,12 @@ void sc_holdings_advise_other_owner(const struct sc_archive *archive, struct sc_
 
 int sc_holdings_refuse_renamed(const struct sc_archive *archive, struct sc_err *err)
 {
-	char directory[SC_ARCHIVE_URL_SIZE];
-
-	sc_archive_record_directory(&archive->record, directory);
 	sc_err_set(err, SC_E_DATA, TRIED, "its recorded archive '%s' has a different name",
 		   archive->record.url);
 	sc_err_next(err, "rename it back, or run: sc-seal %s --archive %s --move-archive",
 		    SC_WORD(sc_log_path(archive->log)),
-		    archive->relocated ? sc_store_url(archive->store) : directory);
+		    archive->relocated ? sc_store_url(archive->store)
+				       : SC_RECORD_DIRECTORY(&archive->record));
 	return sc_holdings_refuse(archive, SC_E_DATA, SC_CAUSE_RENAMED, err);
 }
 
@@ -188,6 +182,7 @@ static int survey_stranger(const struct sc_archive *archive, uint64_t *ret_rows,
 	struct sc_archive reader = { .role = SC_ROLE_READER,
 				     .store = archive->store,
 				     .url = archive->url,
+				     .warn = sc_archive_ignore,
 				     .watch = archive->watch,
 				     .can_list = archive->can_list };
 	struct sc_log_point start = { .rows = 0 };
@@ -303,14 +298,12 @@ static void advise_fork(const struct sc_archive *archive, const struct sc_fork *
 int sc_holdings_refuse_fork(const struct sc_archive *archive, const struct sc_fork *fork,
 			    struct sc_err *err)
 {
-	struct sc_archive_state state;
 	char differs[80] = "";
 	uint64_t last;
 	bool ahead;
 
-	sc_archive_state(archive, &state);
 	/* The last listed segment may be missing. */
-	last = MAX(state.last_offset + 1, archive->listed_next) - 1;
+	last = MAX(sc_archive_state(archive).last_offset + 1, archive->listed_next) - 1;
 	ahead = last > fork->log.last_offset && !fork->is_foreign;
 	if (fork->offset <= fork->log.last_offset)
 		snprintf(differs, sizeof(differs),
@@ -340,13 +333,12 @@ static int find_missing_tail(struct sc_archive *archive, const struct sc_log_sta
 {
 	uint64_t end = MIN(MAX(archive->record.end, sc_archive_status_shipped(archive)),
 			   log->floor);
-	struct sc_archive_state state;
+	const struct sc_archive_state state = sc_archive_state(archive);
 	const struct sc_offsets *held;
 	uint64_t first, rows = 0;
 	bool lacks_last_segment, is_earlier;
 	int rc;
 
-	sc_archive_state(archive, &state);
 	first = state.next_offset;
 	/* This log may have had rows at the offsets that another copy skipped after the last one. */
 	if (first >= end || strcmp(archive->epoch.owner, archive->record.owner) != 0)
@@ -366,9 +358,7 @@ static int find_missing_tail(struct sc_archive *archive, const struct sc_log_sta
 		rows = 0;
 		rc = 0;
 	}
-	*ret_item = (struct sc_archive_item){
-		.first = first, .last = end - 1, .epoch = sc_archive_tag(archive), .unseen = true
-	};
+	*ret_item = sc_archive_lost_item(archive, first, end);
 	/* The count can be right by chance, if the archive has rows of an earlier timeline instead. */
 	held = sc_ranges_find(&archive->record.held, first);
 	is_earlier = archive->epoch.epoch < archive->record.epoch && held && first < held->first &&
@@ -478,12 +468,11 @@ static bool find_fork_by_time(struct sc_archive *archive, struct sc_fork *ret_fo
 /* True if ARCHIVE ends before a replica begins, with more rows than the replica counts up to there. */
 static bool find_fork_by_count(struct sc_archive *archive, struct sc_fork *ret_fork)
 {
-	struct sc_archive_state kept;
+	const struct sc_archive_state kept = sc_archive_state(archive);
 	struct sc_log_state log;
 	struct sc_err ignored;
 	uint64_t rows;
 
-	sc_archive_state(archive, &kept);
 	if (!sc_log_store(archive->log) || kept.last_offset < archive->record.end ||
 	    !ends_before_log(archive))
 		return false;
@@ -632,7 +621,7 @@ static int check_start(struct sc_archive *archive, struct sc_err *err)
 
 	if (!oldest)
 		return 0;
-	sc_archive_state(archive, &state);
+	state = sc_archive_state(archive);
 	first = record->start ? MIN(record->start, oldest->first) : oldest->first;
 	if (first >= state.first_offset)
 		return 0;
@@ -671,7 +660,7 @@ int sc_holdings_check_join(struct sc_archive *archive, struct sc_log *log, struc
 	if (sc_holdings_find_fork(archive, false, &fork, &warning) == 0 && fork.offset) {
 		if (fork.is_foreign)
 			rc = sc_holdings_refuse_fork(archive, &fork, err);
-		else if (archive->warn && archive->record.epoch &&
+		else if (archive->record.epoch &&
 			 sc_holdings_refuse_fork(archive, &fork, &warning) < 0)
 			archive->warn(&warning);
 	}
@@ -698,14 +687,12 @@ static int audit_unvisited(struct sc_log *log, const struct sc_archive_record *r
 			   const struct sc_archive_options *options, struct sc_err *err)
 {
 	struct sc_archive *archive = NULL;
-	char directory[SC_ARCHIVE_URL_SIZE];
 	struct sc_err ignored;
 	struct sc_fork fork;
 	int rc = 0;
 
-	sc_archive_record_directory(record, directory);
-	if (sc_archive_open_only(log, directory, sc_archive_record_name(record), NULL,
-				 SC_ARCHIVE_DRY | SC_ARCHIVE_OBSERVE, &archive, &ignored) < 0)
+	if (sc_archive_open_only(log, SC_RECORD_DIRECTORY(record), sc_archive_record_name(record),
+				 NULL, SC_ARCHIVE_DRY | SC_ARCHIVE_OBSERVE, &archive, &ignored) < 0)
 		return 0;
 	if (!strcmp(archive->epoch.stream_id, archive->stream_id)) {
 		if (find_fork_below_log(archive, &fork))
@@ -752,12 +739,8 @@ int sc_holdings_audit(struct sc_log *log, uint64_t *ret_next, struct sc_err *err
 	}
 	if (archive)
 		rc = sc_archive_audit(archive, &options, err);
-	if (archive && ret_next) {
-		struct sc_archive_state seen;
-
-		sc_archive_state(archive, &seen);
-		*ret_next = seen.next_offset;
-	}
+	if (archive && ret_next)
+		*ret_next = sc_archive_state(archive).next_offset;
 	is_conclusive = archive && !problem_stands(archive);
 	sc_archive_close(archive);
 	sc_archive_record_done(&record);

@@ -41,7 +41,7 @@ void sc_archive_status_save(const struct sc_archive *archive)
 	if (sc_archive_is_dry(archive) || archive->role == SC_ROLE_DEPOSED ||
 	    !archive->confirmed_us)
 		return;
-	sc_archive_state(archive, &state);
+	state = sc_archive_state(archive);
 	now[SHIPPED_NEXT] = ships->count ? ships->items[ships->count - 1].last + 1 : 0;
 	now[BYTES] = archive->window ? 0 : state.file_bytes + state.shipped_bytes;
 	now[PROBLEM] = archive->unseen.count;
@@ -139,9 +139,7 @@ static int first_waiting(struct sc_log *log, const struct sc_archive_record *rec
 		       SC_E_DATA &&
 	       why.first && why.last >= from)
 		from = why.last + 1;
-	if (rc < 0 && err)
-		*err = why;
-	return rc;
+	return sc_archive_pass(rc, &why, err);
 }
 
 /* A replica may have rows that the owner had deleted before it archived any. No piece has those. 1, 0. */

@@ -176,13 +176,10 @@ int sc_archive_losses_learn(struct sc_archive *archive, struct sc_err *err)
 {
 	const uint64_t floor = sc_settings_of(archive->log)->floor.offset;
 	struct sc_losses archived = { .latest_us = 0 };
-	struct sc_bytes text = SC_OUTAGES_TEXT;
 	struct sc_offsets rows = { 0, 0 };
 	enum sc_loss_state state;
-	int rc = sc_archive_outages_get(archive, &text, err);
+	int rc = sc_archive_losses_get(archive, &archived, err);
 
-	if (rc == 0)
-		rc = sc_losses_parse(sc_bytes_span(&text), &archived, err);
 	while (rc == 0 && sc_losses_next(&archived, rows.next, &rows, &state) &&
 	       rows.first < floor) {
 		rows.next = MIN(rows.next, floor);
@@ -190,7 +187,6 @@ int sc_archive_losses_learn(struct sc_archive *archive, struct sc_err *err)
 			rc = sc_losses_record(archive->log, rows, state, err);
 	}
 	sc_losses_done(&archived);
-	sc_bytes_done(&text);
 	return rc == SC_E_DATA ? 0 : rc; /* the owner repairs a damaged record */
 }
 
@@ -270,12 +266,11 @@ int sc_archive_losses_revisit(struct sc_archive *archive, struct sc_damage *dama
 int sc_archive_losses_record(struct sc_archive *archive, const struct sc_ranges *copied,
 			     enum sc_loss_state state, struct sc_err *err)
 {
-	const struct sc_archive_items *lost = &archive->unseen;
 	struct sc_ranges rows = { .items = NULL };
 	int rc = sc_archive_update_unseen(archive, err);
 
-	for (size_t i = 0; rc == 0 && i < lost->count; i++)
-		rc = sc_ranges_add(&rows, lost->items[i].first, lost->items[i].last + 1, err);
+	if (rc == 0)
+		rc = sc_archive_add_ranges(&rows, &archive->unseen, err);
 	sc_ranges_clip(&rows, archive->epoch.floor, UINT64_MAX);
 	if (rc == 0)
 		rc = omit_local(&rows, sc_settings_of(archive->log)->floor.offset, copied, err);

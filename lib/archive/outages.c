@@ -16,17 +16,24 @@
 
 int sc_archive_outages_get(struct sc_archive *archive, struct sc_bytes *text, struct sc_err *err)
 {
-	char key[SC_ARCHIVE_KEY];
 	struct sc_err why;
-	int rc;
+	int rc = sc_store_get(archive->store, SC_NAME_KEY(archive, SC_OUTAGES_FILE), text, NULL,
+			      &why);
 
-	sc_archive_name(archive, SC_OUTAGES_FILE, key);
-	rc = sc_store_get(archive->store, key, text, NULL, &why);
 	if (rc == SC_E_NOLOG)
 		sc_bytes_clear(text);
-	else if (rc < 0 && err)
-		*err = why;
-	return rc == SC_E_NOLOG ? 0 : rc;
+	return rc == SC_E_NOLOG ? 0 : sc_archive_pass(rc, &why, err);
+}
+
+int sc_archive_losses_get(struct sc_archive *archive, struct sc_losses *losses, struct sc_err *err)
+{
+	struct sc_bytes text = SC_OUTAGES_TEXT;
+	int rc = sc_archive_outages_get(archive, &text, err);
+
+	if (rc == 0)
+		rc = sc_losses_parse(sc_bytes_span(&text), losses, err);
+	sc_bytes_done(&text);
+	return rc;
 }
 
 int sc_archive_outages_fetch(struct sc_archive *archive, struct sc_err *err)
@@ -53,12 +60,10 @@ static int exchange(struct sc_archive *archive, bool has_own, struct sc_bytes *t
 {
 	int rc = sc_archive_outages_get(archive, text, err);
 	uint64_t archived = hash_of(text);
-	char key[SC_ARCHIVE_KEY];
 
 	if (rc == SC_E_DATA && has_own && sc_err_has_cause(err, SC_CAUSE_DAMAGED)) {
 		sc_err_next(err, "replacing it with the log's copy");
-		if (archive->warn)
-			archive->warn(err);
+		archive->warn(err);
 		rc = 0;
 	}
 	if (rc == 0 && (has_own || text->len))
@@ -66,9 +71,9 @@ static int exchange(struct sc_archive *archive, bool has_own, struct sc_bytes *t
 	if (rc < 0 || hash_of(text) == archived)
 		return rc;
 	rc = sc_archive_fence(archive, err);
-	sc_archive_name(archive, SC_OUTAGES_FILE, key);
 	return rc < 0 ? rc
-		      : sc_store_put(sc_archive_writable(archive), key, text->data, text->len,
+		      : sc_store_put(sc_archive_writable(archive),
+				     SC_NAME_KEY(archive, SC_OUTAGES_FILE), text->data, text->len,
 				     SC_STORE_ALWAYS, NULL, err);
 }
 
@@ -88,8 +93,7 @@ static int sync_outages(struct sc_archive *archive, bool force, uint32_t *given,
 			*given = hash_of(&text) >> 32;
 		if (rc == 0 && sc_outages_check(archive->log, sc_bytes_span(&own), &damage) < 0) {
 			*given = before; /* the copies will differ until the operator acts */
-			if (archive->warn)
-				archive->warn(&damage);
+			archive->warn(&damage);
 		}
 	}
 	sc_bytes_done(&text);
@@ -102,12 +106,11 @@ static int sync_refused(struct sc_archive *archive, bool force, bool verify, uin
 			struct sc_err *err)
 {
 	const uint32_t stamp = (uint32_t)sc_side_files_stamp(archive->log);
-	struct sc_archive_state state;
 	uint32_t waiting;
 	int rc;
 
-	sc_archive_state(archive, &state);
-	waiting = (uint32_t)XXH3_64bits_withSeed(&stamp, sizeof(stamp), state.last_offset);
+	waiting = (uint32_t)XXH3_64bits_withSeed(&stamp, sizeof(stamp),
+						 sc_archive_state(archive).last_offset);
 	if (!force && (*given == stamp || *given == waiting))
 		return 0;
 	rc = sc_archive_refused_sync(archive, verify, err);
@@ -118,12 +121,11 @@ static int sync_refused(struct sc_archive *archive, bool force, bool verify, uin
 
 void sc_archive_sides_doubt(const struct sc_archive *archive)
 {
-	struct sc_archive_state state;
 	char path[PATH_MAX];
 
-	sc_archive_state(archive, &state);
 	if (archive->role != SC_ROLE_OWNER ||
-	    state.next_offset >= MAX(archive->record.end, sc_archive_status_shipped(archive)))
+	    sc_archive_state(archive).next_offset >=
+		    MAX(archive->record.end, sc_archive_status_shipped(archive)))
 		return;
 	sc_log_file(archive->log, path, STATE_FILE);
 	(void)sc_sys_unlink(path);

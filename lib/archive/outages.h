@@ -8,9 +8,12 @@
 #define SC_ARCHIVE_OUTAGES_H
 
 #include "archive/archive.h"
+#include "log/report/losses.h"
 
 /* Into TEXT, which is empty if the archive has none. The lines are not checked. */
 int sc_archive_outages_get(struct sc_archive *archive, struct sc_bytes *text, struct sc_err *err);
+/* The losses among them. */
+int sc_archive_losses_get(struct sc_archive *archive, struct sc_losses *losses, struct sc_err *err);
 /* Adds them to the file of the archive's log. */
 int sc_archive_outages_fetch(struct sc_archive *archive, struct sc_err *err);
 /*

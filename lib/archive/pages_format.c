@@ -148,13 +148,12 @@ int sc_page_read(struct sc_archive *archive, const struct sc_page *page,
 		 struct sc_archive_items *into, struct sc_err *err)
 {
 	struct sc_bytes text = { .max = SC_ARCHIVE_JSON_MAX };
-	char name[SC_PAGE_NAME], key[SC_ARCHIVE_KEY];
+	char name[SC_PAGE_NAME];
 	struct sc_json root;
 	int rc;
 
 	sc_page_name(page, name);
-	sc_archive_name(archive, name, key);
-	rc = sc_store_get(archive->store, key, &text, NULL, err);
+	rc = sc_store_get(archive->store, SC_NAME_KEY(archive, name), &text, NULL, err);
 	if (rc == 0 && sc_pages_hash(text.data, text.len) == page->hash &&
 	    sc_json_scan(sc_bytes_span(&text), &root, NULL) == 0)
 		rc = sc_archive_list_parse(&root, "segments", into, err);

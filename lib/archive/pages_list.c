@@ -60,12 +60,10 @@ static int look_up(struct sc_archive_found *found, const struct stretch *s, stru
 
 	for (size_t i = s->entry; i < found->named.count; i++) {
 		struct sc_archive_item item = found->named.items[i];
-		char key[SC_ARCHIVE_KEY];
 		struct sc_store_info info;
 
-		sc_archive_key(archive, &item, key);
 		if (sc_archive_has_item(&archive->damaged, &item) ||
-		    sc_store_head(archive->store, key, &info, NULL) < 0) {
+		    sc_store_head(archive->store, SC_ITEM_KEY(archive, &item), &info, NULL) < 0) {
 			found->segments.count = count;
 			return 0;
 		}
@@ -107,11 +105,9 @@ static int is_replaced(struct sc_archive *archive, const struct sc_archive_found
 		       struct sc_err *err)
 {
 	struct sc_bytes text = { .max = SC_ARCHIVE_JSON_MAX };
-	char key[SC_ARCHIVE_KEY];
-	int rc;
+	int rc = sc_store_get(archive->store, SC_NAME_KEY(archive, SC_ARCHIVE_LIST), &text, NULL,
+			      err);
 
-	sc_archive_name(archive, SC_ARCHIVE_LIST, key);
-	rc = sc_store_get(archive->store, key, &text, NULL, err);
 	if (rc == 0)
 		rc = XXH3_64bits(text.data, text.len) != found->list_hash;
 	sc_bytes_done(&text);
@@ -128,24 +124,11 @@ static int read_page(struct sc_archive *archive, struct sc_page *page,
 
 	if (rc == 0 || replaced != 0)
 		return replaced;
-	if (rc != SC_E_DATA || !archive->can_list) {
-		if (err)
-			*err = why;
-		return rc;
-	}
+	if (rc != SC_E_DATA || !archive->can_list)
+		return sc_archive_pass(rc, &why, err);
 	page->damaged = true;
 	sc_archive_note_bad(archive, SC_FILE_PAGES, &why);
 	return sc_ranges_add(&archive->view.wanted, page->first, page->last + 1, err);
-}
-
-static int add_ranges(struct sc_ranges *ranges, const struct sc_archive_items *list,
-		      struct sc_err *err)
-{
-	int rc = 0;
-
-	for (size_t i = 0; rc == 0 && i < list->count; i++)
-		rc = sc_ranges_add(ranges, list->items[i].first, list->items[i].last + 1, err);
-	return rc;
 }
 
 /* The offsets around which every segment has to be known. */
@@ -154,14 +137,14 @@ static int find_landmarks(const struct sc_archive_found *found, struct sc_ranges
 {
 	const struct sc_archive *archive = found->archive;
 	uint64_t pending = found->pages.pending;
-	int rc = add_ranges(landmarks, &found->ships, err);
+	int rc = sc_archive_add_ranges(landmarks, &found->ships, err);
 
 	if (rc == 0 && pending)
 		rc = sc_ranges_add(landmarks, pending, pending + 1, err);
 	if (rc == 0)
-		rc = add_ranges(landmarks, &archive->damaged, err);
+		rc = sc_archive_add_ranges(landmarks, &archive->damaged, err);
 	if (rc == 0 && sc_archive_is_writer(archive))
-		rc = add_ranges(landmarks, &archive->unseen, err);
+		rc = sc_archive_add_ranges(landmarks, &archive->unseen, err);
 	if (rc == 0 && sc_archive_is_writer(archive))
 		rc = sc_ranges_add_all(landmarks, &archive->record.lost, err);
 	return rc;

@@ -27,8 +27,6 @@ static void notify(const struct sc_archive *archive, const char *action)
 {
 	struct sc_err warning;
 
-	if (!archive->warn)
-		return;
 	sc_err_set(&warning, SC_E_CONFIG, action, "more than %zu segments need " CONSEQUENCE,
 		   sc_page_sizes().flat_max);
 	sc_err_on(&warning, "archive", archive->url);

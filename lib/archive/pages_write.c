@@ -115,12 +115,7 @@ static int read_info(struct sc_archive *archive, struct sc_archive_item item,
 	if (rc == 0)
 		*info = *sc_segment_info(sc_archive_segment_inner(segment));
 	sc_archive_segment_close(segment);
-	if (rc == 0 || rc == SC_E_NOLOG || sc_damage_caused(&why) ||
-	    sc_err_has_cause(&why, SC_CAUSE_OFFLINE))
-		return 0;
-	if (err)
-		*err = why;
-	return rc;
+	return sc_archive_tolerate(rc, &why, err);
 }
 
 /* Sets the times and rows of PAGE. OLD, its predecessor, may know them. */
@@ -150,15 +145,14 @@ static int find_bounds(struct sc_archive *archive, const struct sc_archive_items
 static int upload(struct sc_archive *archive, const struct sc_page *page,
 		  const struct sc_bytes *text, struct sc_err *err)
 {
-	char name[SC_PAGE_NAME], key[SC_ARCHIVE_KEY];
+	char name[SC_PAGE_NAME];
 	int rc = sc_archive_fence(archive, err);
 
 	if (rc < 0)
 		return rc;
 	sc_page_name(page, name);
-	sc_archive_name(archive, name, key);
-	return sc_store_put(sc_archive_writable(archive), key, text->data, text->len,
-			    SC_STORE_ALWAYS, NULL, err);
+	return sc_store_put(sc_archive_writable(archive), SC_NAME_KEY(archive, name), text->data,
+			    text->len, SC_STORE_ALWAYS, NULL, err);
 }
 
 static int write_page(struct sc_archive *archive, const struct sc_archive_items *entries,
@@ -252,17 +246,16 @@ static int each_page(void *arg, const struct sc_store_item *object, struct sc_er
 static int delete_unnamed(struct sc_archive *archive, const struct sc_pages *candidates,
 			  struct sc_err *err)
 {
-	char name[SC_PAGE_NAME], key[SC_ARCHIVE_KEY];
+	char name[SC_PAGE_NAME];
 	int rc = 0;
 
 	for (size_t i = 0; rc == 0 && i < candidates->count; i++) {
 		if (has_page(&archive->pages, &candidates->items[i]))
 			continue;
 		sc_page_name(&candidates->items[i], name);
-		sc_archive_name(archive, name, key);
 		rc = sc_archive_fence(archive, err);
 		if (rc == 0)
-			rc = sc_archive_delete_spare(archive, key, err);
+			rc = sc_archive_delete_spare(archive, SC_NAME_KEY(archive, name), err);
 	}
 	return MIN(rc, 0);
 }
@@ -271,7 +264,6 @@ int sc_pages_commit(struct sc_archive *archive, struct sc_pages *head, struct sc
 {
 	const struct sc_pages old = archive->pages;
 	struct census census = { archive, head };
-	char prefix[SC_ARCHIVE_KEY];
 	int rc = 0;
 
 	archive->pages = *head;
@@ -280,9 +272,7 @@ int sc_pages_commit(struct sc_archive *archive, struct sc_pages *head, struct sc
 	/* Each check also looks for the pages that a killed run has left. */
 	if (old.checked_us != archive->checked_us) {
 		head->count = 0;
-		sc_archive_name(archive, SC_PAGES_DIRECTORY, prefix);
-		rc = sc_store_list(archive->store, &(struct sc_store_listing){ .prefix = prefix },
-				   each_page, &census, err);
+		rc = sc_archive_each(archive, SC_PAGES_DIRECTORY, each_page, &census, err);
 	}
 	return rc < 0 ? rc : delete_unnamed(archive, head, err);
 }

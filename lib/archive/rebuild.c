@@ -102,7 +102,7 @@ static int add_piece(struct rebuild *b, const struct sc_archive_item *piece, str
 	struct sc_archive_blocks *blocks = NULL;
 	struct sc_block block;
 	const char *data;
-	int rc = sc_archive_blocks_open(b->archive, piece, &blocks, err);
+	int rc = sc_archive_blocks_open(b->archive, piece, NULL, &blocks, err);
 
 	while (rc == 0 && !b->complete &&
 	       (rc = sc_archive_blocks_next(blocks, &block, &data, err)) == 1)
@@ -161,12 +161,7 @@ int sc_rebuilt_open(struct sc_archive *archive, const struct sc_archive_item *it
 		return 1;
 	}
 	sc_close(&fd);
-	if (rc == 0 || rc == SC_E_NOLOG || sc_damage_caused(&why) ||
-	    sc_err_has_cause(&why, SC_CAUSE_OFFLINE))
-		return 0;
-	if (err)
-		*err = why;
-	return rc;
+	return sc_archive_tolerate(rc, &why, err);
 }
 
 void sc_rebuilt_close(struct sc_rebuilt *rebuilt)

@@ -29,14 +29,15 @@ const char *sc_archive_record_name(const struct sc_archive_record *record)
 	return strrchr(record->url, '/') + 1;
 }
 
-void sc_archive_record_directory(const struct sc_archive_record *record,
-				 char ret_url[SC_ARCHIVE_URL_SIZE])
+const char *sc_archive_record_directory(const struct sc_archive_record *record,
+					char ret_url[SC_ARCHIVE_URL_SIZE])
 {
 	size_t len = (size_t)(sc_archive_record_name(record) - record->url);
 
 	/* The root directory keeps its slash. */
 	sc_span_copy(ret_url, SC_ARCHIVE_URL_SIZE,
 		     sc_span(record->url, len - (len != strlen("file:///"))));
+	return ret_url;
 }
 
 int sc_archive_record_parse(const struct sc_log *log, struct sc_span text,

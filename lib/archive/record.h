@@ -58,6 +58,7 @@ bool sc_archive_record_is_misused(const struct sc_archive_record *record, struct
 /* The last component of the URL. */
 const char *sc_archive_record_name(const struct sc_archive_record *record);
 /* The rest: the value for --archive. */
-void sc_archive_record_directory(const struct sc_archive_record *record, char ret_url[SC_ARCHIVE_URL_SIZE]);
+const char *sc_archive_record_directory(const struct sc_archive_record *record, char ret_url[SC_ARCHIVE_URL_SIZE]);
+#define SC_RECORD_DIRECTORY(record) sc_archive_record_directory(record, (char[SC_ARCHIVE_URL_SIZE]){ 0 })
 
 #endif

@@ -314,8 +314,6 @@ static void warn_of_repeats(const struct sc_archive *archive)
 {
 	struct sc_err warning;
 
-	if (!archive->warn)
-		return;
 	sc_err_set(&warning, SC_E_PARTIAL, "added the archive's set-aside messages to",
 		   "an earlier recovery may have stored some of them already");
 	sc_log_err(archive->log, &warning);
@@ -382,8 +380,6 @@ static void warn_of_last_copy(const struct sc_archive *archive)
 {
 	struct sc_err warning;
 
-	if (!archive->warn)
-		return;
 	sc_err_set(&warning, SC_E_DATA, "keeping the recovered messages of",
 		   "some of their rows cannot be read");
 	sc_log_err(archive->log, &warning);
@@ -524,8 +520,6 @@ static void announce_upload(const struct sc_archive *archive)
 {
 	struct sc_err warning;
 
-	if (!archive->warn)
-		return;
 	sc_err_set(&warning, SC_E_CONFIG, "copied set-aside messages to",
 		   "they are whole, with any fields that --map removes");
 	sc_err_on(&warning, "archive", archive->url);
@@ -569,11 +563,9 @@ static int upload(struct sync *s, bool list_is_damaged, struct sc_err *err)
 /* The rows that a partial restore omits stay readable, and may be those of a recovery. */
 static int adopt_restored(struct sync *s, struct sc_err *err)
 {
-	struct sc_archive_state state;
 	const int rc = adopt(s, err);
 
-	sc_archive_state(s->archive, &state);
-	if (rc == 0 && (s->plan.may_repeat || s->last < state.last_offset) &&
+	if (rc == 0 && (s->plan.may_repeat || s->last < sc_archive_state(s->archive).last_offset) &&
 	    sc_side_files_stamp(s->archive->log))
 		warn_of_repeats(s->archive);
 	return rc;
@@ -618,8 +610,5 @@ int sc_archive_refused_restore(struct sc_archive *archive, uint64_t last, struct
 
 int sc_archive_refused_sync(struct sc_archive *archive, bool verify, struct sc_err *err)
 {
-	struct sc_archive_state state;
-
-	sc_archive_state(archive, &state);
-	return run(archive, state.last_offset, SC_SPAN(""), verify, err);
+	return run(archive, sc_archive_state(archive).last_offset, SC_SPAN(""), verify, err);
 }

@@ -36,8 +36,7 @@ static void warn_of_damage(const struct sc_archive *archive, const char *key)
 	sc_err_next(&warning, "a log that still has them uploads them again; a restored log gets "
 			      "what can be read, so check its refused.jsonl before you recover it; "
 			      "to give up an unreadable object, delete it");
-	if (archive->warn)
-		archive->warn(&warning);
+	archive->warn(&warning);
 }
 
 /* 1; 0 if there is no such object. */
@@ -52,9 +51,7 @@ static int get(struct sc_archive *archive, const char *key, struct sc_bytes *tex
 	sc_bytes_clear(text);
 	if (rc == SC_E_NOLOG || rc == SC_E_DATA || sc_err_is_bad_sector(&why))
 		return rc != SC_E_NOLOG;
-	if (err)
-		*err = why;
-	return rc;
+	return sc_archive_pass(rc, &why, err);
 }
 
 static int parse(struct sc_span text, struct sc_pieces *list, struct sc_err *err)
@@ -84,11 +81,10 @@ static int parse(struct sc_span text, struct sc_pieces *list, struct sc_err *err
 int sc_pieces_read(struct sc_archive *archive, struct sc_pieces *list, struct sc_err *err)
 {
 	struct sc_bytes text = { .max = SC_ARCHIVE_JSON_MAX };
-	char key[SC_ARCHIVE_KEY];
+	const char *key = SC_NAME_KEY(archive, LIST);
 	int rc;
 
 	list->recovered = UINT64_MAX;
-	sc_archive_name(archive, LIST, key);
 	rc = get(archive, key, &text, err);
 	if (rc >= 0)
 		rc = rc ? parse(sc_bytes_span(&text), list, err) : SC_STORED_ABSENT;
@@ -120,11 +116,7 @@ static int add_listed(void *list, const struct sc_store_item *item, struct sc_er
 
 int sc_pieces_find(struct sc_archive *archive, struct sc_pieces *list, struct sc_err *err)
 {
-	char prefix[SC_ARCHIVE_KEY];
-	const struct sc_store_listing listing = { .prefix = prefix };
-
-	sc_archive_name(archive, "refused/", prefix);
-	return sc_store_list(archive->store, &listing, add_listed, list, err);
+	return sc_archive_each(archive, "refused/", add_listed, list, err);
 }
 
 /* No list names the object, so a failure only wastes space. */
@@ -133,8 +125,7 @@ static void delete_piece(struct sc_archive *archive, uint64_t hash)
 	char key[SC_ARCHIVE_KEY];
 	struct sc_err why;
 
-	if (sc_store_delete(sc_archive_writable(archive), key_of(archive, hash, key), &why) < 0 &&
-	    archive->warn)
+	if (sc_store_delete(sc_archive_writable(archive), key_of(archive, hash, key), &why) < 0)
 		archive->warn(&why);
 }
 
@@ -143,7 +134,6 @@ int sc_pieces_write(struct sc_archive *archive, const struct sc_pieces *old,
 {
 	struct sc_bytes text = { .max = SC_ARCHIVE_JSON_MAX };
 	struct sc_jsonw w = sc_meta_begin(&text, FORMAT, archive->stream_id);
-	char key[SC_ARCHIVE_KEY];
 	uint64_t n[FIELDS];
 	int rc;
 
@@ -157,10 +147,9 @@ int sc_pieces_write(struct sc_archive *archive, const struct sc_pieces *old,
 	sc_meta_put_checksum(&w, &text);
 	rc = sc_jsonw_finish_line(&w) < 0 ? sc_err_nomem(err, SC_PIECES_TRIED)
 					  : sc_archive_fence(archive, err);
-	sc_archive_name(archive, LIST, key);
 	if (rc == 0)
-		rc = sc_store_put(sc_archive_writable(archive), key, text.data, text.len,
-				  SC_STORE_ALWAYS, NULL, err);
+		rc = sc_store_put(sc_archive_writable(archive), SC_NAME_KEY(archive, LIST),
+				  text.data, text.len, SC_STORE_ALWAYS, NULL, err);
 	sc_bytes_done(&text);
 	for (size_t i = 0; rc == 0 && i < old->count; i++)
 		if (!sc_pieces_have(list, old->items[i].hash))
@@ -175,7 +164,7 @@ int sc_piece_get(struct sc_archive *archive, uint64_t hash, struct sc_bytes *tex
 	int rc = get(archive, key_of(archive, hash, key), text, err);
 
 	/* A private piece must not keep another user from restoring the rows. */
-	if (rc == SC_E_NOAUTH && sc_store_folder(archive->store) && err && archive->warn) {
+	if (rc == SC_E_NOAUTH && sc_store_folder(archive->store) && err) {
 		sc_err_next(err, "its set-aside messages stay in the archive; to get them too, "
 				 "ask its owner for read permission");
 		archive->warn(err);

@@ -89,7 +89,7 @@ static int narrow_piece(struct sc_archive *archive, struct sc_archive_item *piec
 	struct sc_archive_blocks *blocks = NULL;
 	struct sc_block block = { .first = 0 };
 	const char *data;
-	int rc = sc_archive_blocks_open(archive, piece, &blocks, err);
+	int rc = sc_archive_blocks_open(archive, piece, NULL, &blocks, err);
 
 	if (rc == 0)
 		rc = sc_archive_blocks_next(blocks, &block, &data, err);
@@ -194,14 +194,6 @@ int sc_archive_verify_suspects(struct sc_archive *archive, const struct sc_archi
 	return rc;
 }
 
-static bool is_listed_piece(const struct sc_archive *archive, const struct sc_archive_item *item)
-{
-	struct sc_archive_item plain = *item;
-
-	plain.piece = false;
-	return item->piece && sc_archive_has_item(&archive->ships, &plain);
-}
-
 /* Whether the log has a row of one of these segments, at offset FROM or above. */
 static bool has_row_of(struct sc_log *log, const struct sc_archive_items *list, uint64_t from)
 {
@@ -227,7 +219,7 @@ bool sc_archive_needs_seal(struct sc_archive *archive, bool ships)
 		return false;
 	from = MAX(state.sealed_next, state.first_offset);
 	for (size_t i = 0; i < archive->damaged.count; i++)
-		if (is_listed_piece(archive, &archive->damaged.items[i]) &&
+		if (sc_archive_has_item(&archive->ships, &archive->damaged.items[i]) &&
 		    archive->damaged.items[i].last >= from)
 			return true;
 	/* A former owner may have sealed rows that are still in this log's journal. */
@@ -250,14 +242,15 @@ struct spare {
 static int remove_segment(void *arg, uint64_t next, struct sc_err *err)
 {
 	const struct spare *spare = arg;
-	char key[SC_ARCHIVE_KEY];
 	int rc;
 
 	if (next <= spare->item->last)
 		return 0;
-	sc_archive_key(spare->archive, spare->item, key);
 	rc = sc_archive_fence(spare->archive, err);
-	return rc < 0 ? rc : MIN(sc_archive_delete_spare(spare->archive, key, err), 0);
+	if (rc == 0)
+		rc = sc_archive_delete_spare(spare->archive,
+					     SC_ITEM_KEY(spare->archive, spare->item), err);
+	return MIN(rc, 0);
 }
 
 /* 1: other objects have all rows of the damaged ITEM, which is gone; 0: it is still needed. */
@@ -276,7 +269,8 @@ static int retire(struct sc_archive *archive, const struct sc_archive_item *item
 	int rc;
 
 	if (item->piece)
-		return !is_listed_piece(archive, item); /* a push deletes those that are spare */
+		return !sc_archive_has_item(&archive->ships,
+					    item); /* a push deletes those that are spare */
 	if (item->last < archive->epoch.floor)
 		return 1;
 	if (archive->role != SC_ROLE_OWNER || archive->outdated)
@@ -398,10 +392,9 @@ static bool is_gap_before_archive(struct sc_archive *archive, uint64_t from)
 static int read_rows(void *arg, uint64_t from, struct sc_run *ret_run, struct sc_err *err)
 {
 	struct sc_archive_source *s = arg;
-	struct sc_archive_state state;
+	const struct sc_archive_state state = sc_archive_state(s->archive);
 	int rc = 0;
 
-	sc_archive_state(s->archive, &state);
 	from = sc_archive_past(&s->archive->epoch, from); /* a hole may begin with a skip */
 	if (MAX(from, state.first_offset) >= MIN(state.next_offset, state.common_next))
 		return 0;

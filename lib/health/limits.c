@@ -6,7 +6,7 @@
 #include <sys/statvfs.h>
 
 #include "archive/record.h"
-#include "archive/takeovers.h"
+#include "archive/archive.h"
 #include "log/meta.h"
 #include "log/seal/damage.h"
 #include "log/seal/table_record.h"

@@ -295,7 +295,7 @@ static int describe(struct sc_feed *feed, struct sc_feed_info *info, struct sc_e
 		rc = sc_archive_offset_since(archive, seek->time_us, &feed->at, err);
 	else if (feed->at && feed->survey)
 		rc = sc_history_survey(archive, feed->at, &info->extent, err);
-	sc_archive_state(archive, &state);
+	state = sc_archive_state(archive);
 	info->extent.first = state.first_offset;
 	info->extent.next = state.next_offset;
 	info->last_offset = state.last_offset;

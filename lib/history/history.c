@@ -13,7 +13,6 @@
 #include "archive/holdings.h"
 #include "archive/verify.h"
 #include "history/history_internal.h"
-#include "history/prove_internal.h"
 #include "history/survey.h"
 
 #define TRIED "cannot read"
@@ -112,22 +111,14 @@ void sc_history_close(struct sc_history *h)
 	free(h);
 }
 
-static struct sc_archive_state archive_state(const struct sc_history *h)
-{
-	struct sc_archive_state state;
-
-	sc_archive_state(h->archive, &state);
-	return state;
-}
-
 const char *sc_history_name(const struct sc_history *h)
 {
-	return h->log ? sc_log_path(h->log) : archive_state(h).url;
+	return h->log ? sc_log_path(h->log) : sc_archive_state(h->archive).url;
 }
 
 const char *sc_history_stream_id(const struct sc_history *h)
 {
-	return h->log ? sc_log_stream_id(h->log) : archive_state(h).stream_id;
+	return h->log ? sc_log_stream_id(h->log) : sc_archive_state(h->archive).stream_id;
 }
 
 struct sc_log *sc_history_log(const struct sc_history *h)
@@ -158,9 +149,11 @@ int sc_history_look(struct sc_history *h, struct sc_archive_state *ret_state, st
 		rc = sc_archive_refresh(h->archive, err);
 	} else if (!h->archive) {
 		rc = sc_archive_find(h->url, sc_log_name(h->log), h->settings, &h->archive, err);
-		if (rc == 0 && strcmp(archive_state(h).stream_id, sc_log_stream_id(h->log)) != 0) {
+		if (rc == 0 &&
+		    strcmp(sc_archive_state(h->archive).stream_id, sc_log_stream_id(h->log)) != 0) {
 			sc_err_set(err, SC_E_CONFIG, TRIED,
-				   "the archive '%s' belongs to another log", archive_state(h).url);
+				   "the archive '%s' belongs to another log",
+				   sc_archive_state(h->archive).url);
 			sc_log_err(h->log, err);
 			sc_err_next(err, "specify this log's archive, or --archive none");
 			sc_err_cause(err, SC_CAUSE_ARCHIVE_OTHER);
@@ -176,7 +169,7 @@ int sc_history_look(struct sc_history *h, struct sc_archive_state *ret_state, st
 	if (rc < 0)
 		return rc;
 	h->stale = false;
-	sc_archive_state(h->archive, ret_state);
+	*ret_state = sc_archive_state(h->archive);
 	return 0;
 }
 
@@ -222,7 +215,7 @@ int sc_history_schemas(struct sc_history *h,
 /* The end of the archive's rows, or of the offset gap after them if that is this log's own. */
 static uint64_t own_end(const struct sc_history *h)
 {
-	const struct sc_archive_state kept = archive_state(h);
+	const struct sc_archive_state kept = sc_archive_state(h->archive);
 	const bool is_own_gap = h->log && kept.next_offset == sc_settings_of(h->log)->next;
 
 	return is_own_gap ? kept.next_offset : sc_survey_rows_end(kept);
@@ -237,7 +230,7 @@ static int locate(struct sc_history *h, const struct sc_log_state *state, uint64
 	int rc;
 
 	if (h->archive && !h->stale)
-		kept = archive_state(h);
+		kept = sc_archive_state(h->archive);
 	extent = (struct sc_extent){ .first = kept.first_offset, .next = sc_survey_rows_end(kept) };
 	*ret_boundary = sc_boundary_find(state, &extent, offset, 0);
 	if (ret_boundary->place != SC_BOUNDARY_SURVEY)
@@ -287,13 +280,14 @@ static int enter_archive(struct sc_history *h, const struct sc_log_state *state,
 		return rc;
 	if (after.place == SC_BOUNDARY_LOST)
 		return sc_survey_refuse_lost(h->archive, h->log, after.next, err);
-	if (here.place == SC_BOUNDARY_LOST && h->end > sc_survey_rows_end(archive_state(h)))
+	if (here.place == SC_BOUNDARY_LOST &&
+	    h->end > sc_survey_rows_end(sc_archive_state(h->archive)))
 		return sc_survey_refuse_lost(h->archive, h->log, here.next, err);
 	if (here.place == SC_BOUNDARY_GAP || here.place == SC_BOUNDARY_LOST) {
 		h->next = here.next; /* no row that is wanted was there */
 		return 0;
 	}
-	h->seam = MIN(state->floor, archive_state(h).common_next);
+	h->seam = MIN(state->floor, sc_archive_state(h->archive).common_next);
 	/* This also words the refusal of an expired offset. */
 	rc = open_archive_reader(h, err);
 	if (rc == SC_E_DATA && pass_gap(h, err))
@@ -307,7 +301,7 @@ static int enter_alone(struct sc_history *h, struct sc_err *err)
 	struct sc_boundary here = { .place = SC_BOUNDARY_ARCHIVE };
 	int rc = 0;
 
-	if (h->next < archive_state(h).first_offset)
+	if (h->next < sc_archive_state(h->archive).first_offset)
 		rc = locate(h, &SC_BOUNDARY_LOG_FROM(UINT64_MAX), h->next, &here, err);
 	if (here.place == SC_BOUNDARY_GAP)
 		h->next = here.next;
@@ -378,7 +372,8 @@ static int pass_unassigned(struct sc_history *h, uint64_t end, struct sc_boundar
 /* An empty archive spans only skipped offsets, and one that has forked has other rows. */
 static bool may_fill_hole(const struct sc_history *h)
 {
-	return archive_state(h).last_offset && h->next < archive_state(h).common_next;
+	return sc_archive_state(h->archive).last_offset &&
+	       h->next < sc_archive_state(h->archive).common_next;
 }
 
 /* A log records a new archive before that has a log.json, and it can fill no hole until it has rows. */
@@ -416,7 +411,7 @@ static int bypass_hole(struct sc_history *h, struct sc_err *why, struct sc_err *
 		const uint64_t start = sc_archive_hole_start(h->archive, h->log, h->next, end);
 
 		leave(h);
-		h->seam = MIN(end, archive_state(h).common_next);
+		h->seam = MIN(end, sc_archive_state(h->archive).common_next);
 		if (start < MIN(h->seam, h->end))
 			h->next = start;
 		rc = open_archive_reader(h, err);
@@ -469,8 +464,7 @@ int sc_history_earliest(struct sc_history *h, uint64_t *ret_first, struct sc_err
 	int rc;
 
 	if (!h->log) {
-		sc_archive_state(h->archive, &kept);
-		*ret_first = kept.first_offset;
+		*ret_first = sc_archive_state(h->archive).first_offset;
 		return 0;
 	}
 	rc = sc_log_state(h->log, &state, err);
@@ -481,7 +475,7 @@ int sc_history_earliest(struct sc_history *h, uint64_t *ret_first, struct sc_err
 		*ret_first = state.floor; /* the archive may have the rows of the lost files */
 	if (!h->url || state.rows_before == 0)
 		return 0; /* the log holds all that there ever was */
-	if (h->shared && archive_state(h).next_offset < state.floor)
+	if (h->shared && sc_archive_state(h->archive).next_offset < state.floor)
 		h->stale = true; /* it may have received its first rows since */
 	rc = sc_history_look(h, &kept, err);
 	if (rc == 0 && kept.last_offset && kept.first_offset < *ret_first)
@@ -556,7 +550,7 @@ int sc_history_bounds(struct sc_history *h, uint64_t *ret_first, uint64_t *ret_n
 	int rc;
 
 	if (h->archive)
-		sc_archive_state(h->archive, &kept);
+		kept = sc_archive_state(h->archive);
 	if (!h->log) {
 		*ret_first = kept.first_offset;
 		*ret_next = kept.next_offset;

@@ -81,6 +81,10 @@ int sc_history_next(struct sc_history *history, size_t max_bytes, struct sc_run 
 		struct sc_err *err);
 /* of the row that comes next, as far as known */
 uint64_t sc_history_offset(const struct sc_history *history);
+/* As sc_history_select, but the range includes lost rows at its start, where a replay would stop.
+ * Whether the verification stops there depends on their acceptance. ERR must not be NULL. */
+int sc_history_select_to_verify(struct sc_history *history, struct sc_selection rows,
+				uint64_t *ret_from, uint64_t *ret_end, struct sc_err *err);
 /*
  * The rows in [from, end) proved, as sc_log_verify and sc_archive_verify do; the hash is theirs. Accepted
  * losses are skipped and passed to WARN, which may be NULL. 1 if there were any.

@@ -1,5 +1,5 @@
 /*
- * history/history_internal.h: the handle that history.c and history_range.c share.
+ * history/history_internal.h: the handle that the files of a history share.
  *
  * Errors    as history/history.h.
  * Safety    the thread of the history's handle.
@@ -34,5 +34,8 @@ int sc_history_look(struct sc_history *h, struct sc_archive_state *ret_state, st
 
 /* The first offset of the log and its archive together. */
 int sc_history_earliest(struct sc_history *h, uint64_t *ret_first, struct sc_err *err);
+/* Adds the rows in [FROM, END) to ALL and PROOF, as sc_log_prove and sc_archive_prove do. */
+int sc_history_prove(struct sc_history *history, uint64_t from, uint64_t end, XXH3_state_t *all,
+		     struct sc_log_proof *proof, struct sc_err *err);
 
 #endif

@@ -155,10 +155,9 @@ static int archived_row(struct sc_history *h, uint64_t n, uint64_t *ret_offset, 
 /* The count is in the last segment. If that is lost, reading it reports the missing offsets. */
 static int archived_rows(struct sc_history *h, uint64_t *ret_rows, struct sc_err *err)
 {
-	struct sc_archive_state kept;
+	const struct sc_archive_state kept = sc_archive_state(h->archive);
 	int rc = 0;
 
-	sc_archive_state(h->archive, &kept);
 	if (kept.lost_tail)
 		rc = sc_history_begin(h, kept.lost_tail, UINT64_MAX, err);
 	return rc < 0 ? rc : sc_archive_count_rows(h->archive, ret_rows, err);

@@ -18,11 +18,10 @@ int sc_history_survey(struct sc_archive *archive, uint64_t offset, struct sc_ext
 		      struct sc_err *err)
 {
 	struct sc_log_point start = { .rows = SC_UNCOUNTED };
-	struct sc_archive_state kept;
+	struct sc_archive_state kept = sc_archive_state(archive);
 	uint64_t rows = SC_UNCOUNTED;
 	int rc = 0;
 
-	sc_archive_state(archive, &kept);
 	if (offset < kept.first_offset)
 		rc = sc_archive_start(archive, &start, err);
 	else if (offset >= kept.common_next && kept.common_next <= kept.last_offset)
@@ -31,7 +30,7 @@ int sc_history_survey(struct sc_archive *archive, uint64_t offset, struct sc_ext
 		rc = sc_archive_count_rows(archive, &rows, err);
 	if (rc < 0)
 		return rc;
-	sc_archive_state(archive, &kept); /* counting may have listed it again */
+	kept = sc_archive_state(archive); /* counting may have listed it again */
 	*ret_extent = (struct sc_extent){ kept.first_offset, sc_survey_rows_end(kept), true,
 					  start.rows, rows };
 	return 0;
@@ -65,7 +64,6 @@ int sc_survey_hole(struct sc_archive *archive, struct sc_log *log, uint64_t offs
 		   struct sc_boundary *ret_boundary, struct sc_err *err)
 {
 	struct sc_log_state rest = SC_BOUNDARY_LOG_FROM(end);
-	struct sc_archive_state kept;
 	struct sc_extent extent = { .first = 0 };
 	uint64_t earlier = 0, at_end = SC_UNCOUNTED;
 	int rc = count_hole(log, offset, end, &earlier, &at_end, err);
@@ -74,8 +72,7 @@ int sc_survey_hole(struct sc_archive *archive, struct sc_log *log, uint64_t offs
 		rc = sc_history_survey(archive, offset, &extent, err);
 	if (rc < 0)
 		return rc;
-	sc_archive_state(archive, &kept);
-	if (offset < kept.common_next)
+	if (offset < sc_archive_state(archive).common_next)
 		rest.rows_before = at_end;
 	*ret_boundary = sc_boundary_find(&rest, &extent, offset, earlier);
 	/* Only the count at its end can show that the rest of the hole has no row. */
@@ -102,10 +99,9 @@ bool sc_survey_is_gap(struct sc_archive *archive, struct sc_log *log, uint64_t o
 int sc_survey_refuse_lost(const struct sc_archive *archive, const struct sc_log *log, uint64_t next,
 			  struct sc_err *err)
 {
-	struct sc_archive_state kept;
+	const struct sc_archive_state kept = sc_archive_state(archive);
 	uint64_t first;
 
-	sc_archive_state(archive, &kept);
 	first = sc_survey_rows_end(kept);
 	if (kept.lost_tail && !kept.shipped) /* pieces after a lost segment may be intact */
 		first = MAX(kept.lost_tail, kept.first_offset);

@@ -4,10 +4,8 @@
 
 #include "archive/losses.h"
 #include "archive/outages.h"
-#include "history/prove_internal.h"
-#include "history/verify.h"
+#include "history/history_internal.h"
 #include "log/proof.h"
-#include "log/report/outages.h"
 
 struct verification {
 	struct sc_history *history;
@@ -21,16 +19,13 @@ struct verification {
 static void read_losses(struct sc_history *history, struct sc_losses *losses)
 {
 	struct sc_log *log = sc_history_log(history);
-	struct sc_bytes text = SC_OUTAGES_TEXT;
 	struct sc_archive *archive = NULL;
 	struct sc_err ignored;
 
 	if (log)
 		(void)sc_archive_losses_list(log, losses, &ignored);
-	else if (sc_history_archive(history, &archive, &ignored) == 0 &&
-		 sc_archive_outages_get(archive, &text, &ignored) == 0)
-		(void)sc_losses_parse(sc_bytes_span(&text), losses, &ignored);
-	sc_bytes_done(&text);
+	else if (sc_history_archive(history, &archive, &ignored) == 0)
+		(void)sc_archive_losses_get(archive, losses, &ignored);
 }
 
 /* Rows that were put back are verified like any others. */

@@ -407,10 +407,7 @@ int sc_heal_log(struct sc_round *r, struct sc_err *err)
 /* Whether reading it costs no money. */
 static bool is_free(const struct sc_archive *archive)
 {
-	struct sc_archive_state state;
-
-	sc_archive_state(archive, &state);
-	return sc_store_is_directory(state.url);
+	return sc_store_is_directory(sc_archive_state(archive).url);
 }
 
 /* A local file is given up whole. Its rows that have an intact object must not stay accepted. */
@@ -441,7 +438,7 @@ int sc_heal_scrub_archive(struct sc_round *r, struct sc_archive *archive,
 
 	if (!heals(r))
 		return 0;
-	sc_archive_state(archive, &state);
+	state = sc_archive_state(archive);
 	/* The owner scrubs for all copies of the log. */
 	scrubs = r->o->scrub_ms == 0 ||
 		 (r->o->scrub_ms > 0 && !r->shared && (is_free(archive) || r->o->scrub_given));

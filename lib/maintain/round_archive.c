@@ -23,8 +23,7 @@ static void on_ship(void *arg, const struct sc_archive_step *step)
 						.file_bytes = step->file_bytes } };
 
 	if (r->o->dry_run)
-		sc_round_note(r, (struct sc_round_step){ .act = SC_ROUND_SHIPPED,
-							 .segment = d.segment });
+		sc_round_note(r, d);
 	ships->first = ships->objects ? ships->first : d.segment.first;
 	ships->last = step->last;
 	ships->bytes += step->file_bytes;
@@ -51,12 +50,8 @@ static bool on_ship_progress(void *arg, uint64_t done, uint64_t total)
 static bool was_handed_over(struct sc_round *r)
 {
 	struct sc_round_target *t = r->target;
-	struct sc_archive_state state;
 
-	if (!sc_log_store(t->log) || !t->archive)
-		return false;
-	sc_archive_state(t->archive, &state);
-	return state.lost_ownership;
+	return sc_log_store(t->log) && t->archive && sc_archive_state(t->archive).lost_ownership;
 }
 
 /* What is in journals, when it is asked for and due, or NOW. */
@@ -248,7 +243,7 @@ static int open_plainly(struct sc_round *r, struct sc_err *err)
 
 	if (rc < 0 || !t->archive)
 		return rc;
-	sc_archive_state(t->archive, &state);
+	state = sc_archive_state(t->archive);
 	return state.observed ? share_archive(r, &state, err) : 0;
 }
 

@@ -220,7 +220,7 @@ static int open_archive(struct sc_sql_view *view, struct origin *origin, struct 
 
 	if (rc < 0 || !archive)
 		return rc;
-	sc_archive_state(archive, &state);
+	state = sc_archive_state(archive);
 	if (origin->from < state.first_offset) /* the table may still have expired rows */
 		origin->from = state.first_offset;
 	origin->first = state.first_offset;

@@ -63,30 +63,25 @@ static int read_settings(struct sc_restore *r, struct sc_err *err)
 	return rc;
 }
 
+/* Raises NEXT above all offsets that the archive lists, or knows to be skipped. */
+static uint64_t pass_known(const struct sc_restore *r, uint64_t next)
+{
+	for (size_t i = 0; i < r->archive.epoch.burn_count; i++)
+		next = MAX(next, r->archive.epoch.burns[i].next);
+	return MAX(next, MAX(r->archive.listed_next, r->settings->next));
+}
+
 /* Before anything is changed: will there be a next offset? It is told of what the archive's names
  * say, so what is left of 2^64 is enough for any gap. */
 static int check_room(struct sc_restore *r, struct sc_err *err)
 {
-	const struct sc_archive_epoch *now = &r->archive.epoch;
-	uint64_t most = SC_ARCHIVE_JUMP_MAX + SC_RESTORE_JUMP;
-	struct sc_archive_state state;
-	size_t kept = 0;
+	const struct sc_takeovers kept = sc_takeovers_of(&r->archive);
+	const uint64_t most = MAX(SC_ARCHIVE_JUMP_MAX + SC_RESTORE_JUMP, r->o->jump);
+	const uint64_t next = pass_known(r, sc_archive_state(&r->archive).next_offset);
 
-	sc_archive_state(&r->archive, &state);
-	if (state.next_offset < r->archive.listed_next)
-		state.next_offset = r->archive.listed_next;
-	if (state.next_offset < r->settings->next)
-		state.next_offset = r->settings->next;
-	if (r->o->jump > most)
-		most = r->o->jump;
-	for (size_t i = 0; i < now->burn_count; i++) {
-		if (now->burns[i].next > state.next_offset)
-			state.next_offset = now->burns[i].next;
-		kept += now->burns[i].next > now->floor;
-	}
-	if (most > SC_NEXT_MAX || state.next_offset > SC_NEXT_MAX - most)
+	if (most > SC_NEXT_MAX || next > SC_NEXT_MAX - most)
 		return sc_log_refuse_skip(r->archive.log, err);
-	return kept == SC_ARCHIVE_BURNS_MAX ? sc_archive_too_often(&r->archive, err) : 0;
+	return kept.count == kept.max ? sc_archive_too_often(&r->archive, err) : 0;
 }
 
 /* What is there, as long as it is another's; and nothing was changed yet. */
@@ -276,12 +271,8 @@ static int burn(struct sc_restore *r, struct sc_err *err)
 	struct sc_archive_epoch now = r->archive.epoch;
 	uint64_t last;
 	const struct sc_log_point end = sc_build_end(r->build, &last);
-	uint64_t first = last + 1, next = end.offset, jump;
+	uint64_t first = last + 1, next = pass_known(r, end.offset), jump;
 
-	if (next < r->archive.listed_next)
-		next = r->archive.listed_next;
-	if (next < r->settings->next)
-		next = r->settings->next;
 	if (next < r->settings->floor.offset) /* rows that were dropped unarchived, or lost */
 		next = r->settings->floor.offset;
 	for (size_t i = 0; i < now.burn_count; i++) {
@@ -299,8 +290,6 @@ static int burn(struct sc_restore *r, struct sc_err *err)
 									     b->next, first });
 			return publish_burn(r, &now, err);
 		}
-		if (b->next > next)
-			next = b->next;
 	}
 	jump = jump_of(r, end.time_us);
 	if (jump > SC_NEXT_MAX || next > SC_NEXT_MAX - jump)
@@ -428,7 +417,7 @@ static void mention_earlier_pieces(const struct sc_restore *r)
 	const uint64_t floor = r->settings->floor.offset;
 	struct sc_err warning;
 
-	if (!r->archive.warn || r->report->left || !ships->count || ships->items[0].last >= floor)
+	if (r->report->left || !ships->count || ships->items[0].last >= floor)
 		return;
 	sc_err_set(&warning, SC_E_PARTIAL, "restoring",
 		   "the shipped rows before offset %llu stay in the archive only",
@@ -615,7 +604,6 @@ static int connect_archive(struct sc_restore *r, const char *url, struct sc_err 
 	struct sc_log *log = sc_build_log(r->build);
 	struct sc_archive *found = NULL;
 	struct sc_archive_record *record = &r->archive.record;
-	char directory[SC_ARCHIVE_URL_SIZE];
 	struct sc_bytes text;
 	const char *name;
 	int rc = r->o->copy ? sc_archive_open(url, r->o->settings, &found, NULL) : SC_E_NOLOG;
@@ -629,9 +617,8 @@ static int connect_archive(struct sc_restore *r, const char *url, struct sc_err 
 	if (sc_store_is_s3(url) || sc_percent_decode(&text, sc_span_str(name), 0) < 0)
 		sc_bytes_puts(&text, name);
 	sc_archive_close(found);
-	sc_archive_record_directory(record, directory);
-	return sc_archive_begin(&r->archive, log, directory, sc_archive_record_name(record),
-				r->o->settings, err);
+	return sc_archive_begin(&r->archive, log, SC_RECORD_DIRECTORY(record),
+				sc_archive_record_name(record), r->o->settings, err);
 }
 
 int sc_log_restore(const char *path, const char *url, const struct sc_restore_options *options,

@@ -171,7 +171,7 @@ static int compare(struct backup *b, struct sc_err *err)
 	if (rc == 0)
 		rc = sc_holdings_find_fork(archive, true, &fork, err);
 	if (rc == 0) {
-		sc_archive_state(archive, &state);
+		state = sc_archive_state(archive);
 		b->archive_next = state.next_offset;
 		b->fork = fork.offset;
 		b->report->archive_floor = state.floor;

@@ -60,7 +60,7 @@ static int add_object(struct sc_restore *r, struct sc_forecast *ahead,
 	uint64_t last, next = sc_build_end(r->build, &last).offset;
 	bool joined = false;
 	const char *data;
-	int rc = sc_archive_blocks_open_ahead(&r->archive, item, ahead, &blocks, err);
+	int rc = sc_archive_blocks_open(&r->archive, item, ahead, &blocks, err);
 
 	while (rc >= 0 && (rc = sc_archive_blocks_next(blocks, &block, &data, err)) == 1) {
 		if (!joined)

@@ -61,7 +61,7 @@ int sc_restore_release(struct sc_restore *r,
 		rc = remove_archived(&r->archive, true, &rows, err);
 	if (rc == 0 && rows.count && !r->o->partial)
 		rc = describe_last_copy(r, rows.items[0], err);
-	for (size_t i = 0; rc == 0 && r->archive.warn && i < rows.count; i++) {
+	for (size_t i = 0; rc == 0 && i < rows.count; i++) {
 		describe_last_copy(r, rows.items[i], &warning);
 		r->archive.warn(&warning);
 	}

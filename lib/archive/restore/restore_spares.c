@@ -13,7 +13,7 @@ int sc_restore_rebuild(struct sc_restore *r, const struct sc_archive_item *item,
 		rc = sc_rebuilt_open(&r->archive, item, ret_rebuilt, err);
 	if (rc != 1)
 		return rc < 0 ? rc : failure;
-	if (r->archive.warn && !sc_ranges_overlap(&r->rebuilt, item->first, item->last + 1)) {
+	if (!sc_ranges_overlap(&r->rebuilt, item->first, item->last + 1)) {
 		sc_err_set(&warning, SC_E_PARTIAL, "cannot use a segment of",
 			   "the one with offsets %" PRIu64 " to %" PRIu64 " is damaged or missing",
 			   item->first, item->last);

@@ -154,7 +154,6 @@ static int write_from_files(struct sc_upkeep *u, struct sc_upkeep_side *side,
 const char *sc_upkeep_place(const struct sc_upkeep *u, const struct sc_upkeep_side *side,
 			    const struct sc_iceberg_file *file)
 {
-	struct sc_archive_state archive;
 	struct sc_log_state log;
 	bool doubtful = side->archive && sc_log_state(u->log, &log, NULL) == 0 &&
 			log.floor < log.first_offset && file->first < log.first_offset &&
@@ -162,8 +161,7 @@ const char *sc_upkeep_place(const struct sc_upkeep *u, const struct sc_upkeep_si
 
 	if (!doubtful)
 		return u->job->path;
-	sc_archive_state(side->archive, &archive);
-	return archive.url;
+	return sc_archive_state(side->archive).url;
 }
 
 /* Writes and commits the range of FILE: from INPUTS if they are readable, or from the segments. */

@@ -127,9 +127,8 @@ int sc_upkeep_local_goal(struct sc_log *log, uint64_t floor, uint64_t next,
 void sc_upkeep_archive_goal(const struct sc_archive *archive, struct sc_tables_summary *goal)
 {
 	struct sc_archive_host host = sc_archive_host(archive);
-	struct sc_archive_state state;
+	const struct sc_archive_state state = sc_archive_state(archive);
 
-	sc_archive_state(archive, &state);
 	goal->first = host.first;
 	goal->next = host.next;
 	goal->schema_version = sc_log_schema_version(host.log);

@@ -71,7 +71,7 @@ int sc_upkeep_fetch_record(const struct sc_log *log, struct sc_archive *archive,
 	bool is_missing;
 
 	/* Only the archive's owner has to have a table if the archive does. */
-	sc_archive_state(archive, &state);
+	state = sc_archive_state(archive);
 	is_missing = rc == 0 && !state.observed;
 	if (!is_missing && rc != SC_E_DATA)
 		return 0;

@@ -272,7 +272,7 @@ static inline struct sc_archive_state archive_now(void)
 	struct sc_archive *archive = NULL;
 
 	CHECK_OK(sc_archive_open(log_url, NULL, &archive, &err), &err);
-	sc_archive_state(archive, &state);
+	state = sc_archive_state(archive);
 	state.url = state.stream_id = state.host = NULL;
 	sc_archive_close(archive);
 	return state;

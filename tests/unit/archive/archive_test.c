@@ -98,7 +98,7 @@ TEST(push_and_read)
 	expect_rows(&out, 990, 1500);
 	CHECK_OK(sc_log_verify(log_path, 0, 0, &live, &err), &err);
 	CHECK_OK(sc_archive_open(log_url, NULL, &archive, &err), &err);
-	sc_archive_state(archive, &state);
+	state = sc_archive_state(archive);
 	CHECK_INT(state.first_offset, 1);
 	CHECK_INT(state.next_offset, 1501);
 	CHECK_OK(sc_archive_verify(archive, 1, 1501, &kept, &err), &err);
@@ -262,7 +262,7 @@ TEST(retention)
 	CHECK_OK(push_at(log_path, &keep, false, &count), &err);
 	CHECK(count.removed > 2);
 	CHECK_OK(sc_archive_open(log_url, NULL, &archive, &err), &err);
-	sc_archive_state(archive, &state);
+	state = sc_archive_state(archive);
 	CHECK_INT(state.segments, 2);
 	sc_archive_close(archive);
 	CHECK_OK(read_archive(0, 0, &out), &err);
@@ -352,7 +352,7 @@ static struct sc_archive_state check_whole(struct sc_bytes *out)
 		CHECK_INT(err.code, SC_E_NOLOG);
 		return state;
 	}
-	sc_archive_state(archive, &state);
+	state = sc_archive_state(archive);
 	sc_archive_close(archive);
 	CHECK_OK(read_archive(0, 0, out), &err);
 	expect_rows(out, state.first_offset, state.next_offset - 1);

@@ -47,7 +47,8 @@ TEST(deletion_starts_above_the_object_limit)
 	CHECK_INT(sc_archive_keep(a.archive, &keep, &options, &err), SC_E_TIMEOUT);
 	CHECK_INT(objects("sealed"), 1);
 
-	sc_archive_ship_key(a.archive, &oldest, listed_key);
+	oldest.piece = true;
+	sc_archive_key(a.archive, &oldest, listed_key);
 	a.archive->strays = true;
 	CHECK_INT(sc_archive_unship(a.archive, &err), SC_E_TIMEOUT);
 	archiver_close(&a);
