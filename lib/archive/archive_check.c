@@ -72,7 +72,7 @@ int sc_archive_check(struct sc_archive *archive, uint64_t from, uint64_t end, bo
 	}
 	rc = check_objects(archive, all, begun_us, err);
 	if (rc == 0)
-		rc = sc_pages_unfold(archive, from, end, err);
+		rc = sc_holdings_recheck(archive, sc_pages_unfold(archive, from, end, err), err);
 	if (rc == 0 && (archive->confirmed_us < begun_us || archive->checked_us != listed_us))
 		rc = sc_holdings_confirm(archive, false, err);
 	/* If it has vanished since it was opened, that explains any other error. */

@@ -141,6 +141,7 @@ struct sc_archive {
 	bool outdated;            /* ITEMS has a damaged or missing object, and must be listed again */
 	struct sc_ranges verified; /* rows whose copy was read back since the last sc_archive_check */
 	struct sc_ranges uploaded; /* those that were uploaded since then, from an intact file */
+	bool changed;             /* by another process, as an unfolding has shown; see sc_holdings_recheck */
 	uint64_t fork;            /* from here on its rows are not those of the log; 0: all are */
 	bool is_unmatched;        /* the last comparison could not show any of its rows to be the log's */
 	/* A reader lists old segments only when it needs them. */
@@ -518,6 +519,11 @@ int sc_holdings_find_fork(struct sc_archive *archive, bool distrust, struct sc_f
 int sc_holdings_check_present(const struct sc_archive *archive, struct sc_err *err);
 /* Refuses an archive with rows that are not the log's, or without rows that only it should have. */
 int sc_holdings_confirm(struct sc_archive *archive, bool distrust, struct sc_err *err);
+/*
+ * Call it with the RESULT of a read that may have unfolded a page, before you rely on what was read. If the
+ * archive has changed, this confirms again that it is the log's. Returns RESULT, or that refusal.
+ */
+int sc_holdings_recheck(struct sc_archive *archive, int result, struct sc_err *err);
 /* For a dry handle. SC_E_DATA, LOST or DAMAGED: opening it has shown lost rows or a damaged object. */
 int sc_archive_audit(struct sc_archive *archive, const struct sc_archive_options *options, struct sc_err *err);
 /* ERR says that another log owns the archive. Replaces its advice if a take-over would fail or be unsafe. */

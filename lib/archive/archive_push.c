@@ -292,7 +292,7 @@ static int unfold_due(struct sc_archive *archive, const struct sc_archive_option
 			rc = sc_pages_unfold(archive, items[first].first, items[i - 1].last + 1,
 					     err);
 	}
-	return rc;
+	return sc_holdings_recheck(archive, rc, err);
 }
 
 /* OFFLINE gets the error of an object that cannot be compared, which delays no other upload. */

@@ -141,7 +141,7 @@ int sc_gate_verify(struct sc_archive *archive, enum sc_copy copy, uint64_t from,
 	/* Pieces count only for the log that has shipped them. */
 	const bool pieces_count = copy == SC_COPY_TRIMMED && !sc_archive_observes(archive);
 	struct sc_archive_item item;
-	int rc = sc_pages_unfold(archive, at, end, err);
+	int rc = sc_holdings_recheck(archive, sc_pages_unfold(archive, at, end, err), err);
 
 	*ret_next = from;
 	if (rc < 0)
@@ -537,6 +537,8 @@ int sc_gate_remove(const struct sc_removal *r, uint64_t *ret_next, struct sc_err
 
 	if (rc == 0 && due.next > r->first)
 		rc = verify_remaining(&due, &next, err);
+	if (r->archive)
+		rc = sc_holdings_recheck(r->archive, rc, err);
 	*ret_next = r->first;
 	if (rc < 0 || next == r->first)
 		return rc;

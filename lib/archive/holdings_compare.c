@@ -406,7 +406,8 @@ static int search_segments(struct search *s, bool settled, struct sc_err *err)
 		bool below = item.last < s->log.floor;
 
 		s->met_damage |= item.unseen;
-		if (item.unseen || (s->may_lag && item.first >= s->log.next_offset))
+		if (item.unseen || item.foreseen ||
+		    (s->may_lag && item.first >= s->log.next_offset))
 			continue;
 		if (item.first >= s->log.next_offset) {
 			differs(s, item.first);

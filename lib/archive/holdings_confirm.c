@@ -599,7 +599,22 @@ int sc_holdings_confirm(struct sc_archive *archive, bool distrust, struct sc_err
 		rc = check_complete(archive, err);
 	if (rc == 0)
 		archive->confirmed_us = sc_wall_us();
-	return rc;
+	return sc_holdings_recheck(archive, rc, err);
+}
+
+int sc_holdings_recheck(struct sc_archive *archive, int result, struct sc_err *err)
+{
+	int rc;
+
+	if (result < 0 || !archive->changed)
+		return result;
+	archive->changed = false;
+	rc = sc_holdings_check_present(archive, err);
+	if (rc == 0 && !sc_archive_observes(archive))
+		rc = sc_archive_fence(archive, err);
+	if (rc == 0)
+		rc = sc_holdings_confirm(archive, false, err);
+	return rc < 0 ? rc : result;
 }
 
 /* Two copies of a log can reach the same epoch, each in an archive of its own. */

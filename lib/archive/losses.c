@@ -318,6 +318,7 @@ static int survey_gap(struct sc_archive *archive, const struct sc_log_state *log
 	/* The log's own deletions explain only the hole that ends at its first row. */
 	if (state == SC_LOSS_DROPPED && gap.next < log->floor)
 		state = SC_LOSS_UNEXPLAINED;
+	rc = sc_holdings_recheck(archive, rc, err);
 	return rc == 1 ? sc_losses_record(archive->log, gap, state, err) : rc;
 }
 

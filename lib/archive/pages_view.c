@@ -40,8 +40,8 @@ static int relist_for_writer(struct sc_archive *archive, struct sc_err *err)
 	/* If another process has changed the archive, it may no longer be this log's. */
 	if (rc == 0 && (!archive->pages.present || archive->list_hash != list_hash ||
 			archive->epoch.epoch != epoch)) {
-		archive->outdated = true;
-		rc = MIN(sc_archive_relist(archive, err), 0);
+		archive->changed = true;
+		rc = sc_archive_refresh(archive, err);
 	}
 	for (size_t i = 0; rc == 0 && i < saved.count; i++)
 		rc = saved.items[i].foreseen

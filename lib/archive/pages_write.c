@@ -54,7 +54,7 @@ int sc_pages_prepare(struct sc_archive *archive, struct sc_err *err)
 	if (head && count_overflow(archive->count - head) &&
 	    hides_room(archive, &archive->items[head - 1]))
 		rc = sc_pages_unfold_item(archive, head - 1, err);
-	return MIN(rc, 0);
+	return sc_holdings_recheck(archive, MIN(rc, 0), err);
 }
 
 int sc_pages_announce(struct sc_archive *archive, const struct sc_archive_item *item,

@@ -122,7 +122,7 @@ int sc_archive_verify_at(struct sc_archive *archive, uint64_t offset, uint64_t e
 			 struct sc_err *err)
 {
 	struct sc_archive_item item;
-	int rc = sc_archive_widen(archive, offset, err);
+	int rc = sc_holdings_recheck(archive, sc_archive_widen(archive, offset, err), err);
 
 	*ret_next = UINT64_MAX;
 	*ret_bytes = 0;
@@ -142,18 +142,11 @@ int sc_archive_verify_at(struct sc_archive *archive, uint64_t offset, uint64_t e
 
 int sc_archive_relist(struct sc_archive *archive, struct sc_err *err)
 {
-	int rc;
+	const bool outdated = archive->outdated;
+	const int rc = outdated ? sc_archive_refresh(archive, err) : 0;
 
-	if (!archive->outdated)
-		return 0;
-	rc = sc_archive_refresh(archive, err);
-	if (rc == 0)
-		rc = sc_holdings_check_present(archive, err);
-	if (rc == 0 && !sc_archive_observes(archive))
-		rc = sc_archive_fence(archive, err);
-	if (rc == 0)
-		rc = sc_holdings_confirm(archive, false, err);
-	return rc < 0 ? rc : 1;
+	archive->changed |= outdated;
+	return rc < 0 ? rc : sc_holdings_recheck(archive, outdated, err);
 }
 
 static int forget_damage(struct sc_archive *archive, size_t kept, struct sc_err *err)
@@ -414,6 +407,7 @@ static int read_rows(void *arg, uint64_t from, struct sc_run *ret_run, struct sc
 		rc = sc_archive_reader_open(s->archive, from, &s->reader, err);
 	if (rc == 0)
 		rc = sc_archive_reader_next(s->reader, 0, ret_run, err);
+	rc = sc_holdings_recheck(s->archive, rc, err);
 	s->next = rc == 1 ? ret_run->last + 1 : 0;
 	if (rc != 1)
 		return rc;
@@ -425,7 +419,7 @@ static int segment_ending(void *arg, uint64_t last, const struct sc_segment_info
 			  struct sc_err *err)
 {
 	struct sc_archive_source *s = arg;
-	int rc = sc_archive_widen(s->archive, last, err);
+	int rc = sc_holdings_recheck(s->archive, sc_archive_widen(s->archive, last, err), err);
 	size_t i = sc_archive_item_of(s->archive, last);
 
 	sc_archive_segment_close(s->segment);
