@@ -148,59 +148,6 @@ int sc_archive_read_json(struct sc_archive *archive, const char *name, struct sc
 	return SC_E_CONFIG;
 }
 
-/* [[epoch,first,next,from],...]; from is first where it is not said */
-static bool read_burns(const struct sc_json *root, struct sc_archive_epoch *now)
-{
-	struct sc_json list, one;
-	struct sc_json_walk walk;
-	struct sc_span key;
-	uint64_t above = 0;
-
-	if (!sc_json_get(root, "burned", &list))
-		return true;
-	if (list.kind != SC_JSON_ARRAY)
-		return false;
-	sc_json_walk_init(&walk, &list);
-	while (sc_json_walk_next(&walk, &key, &one)) {
-		uint64_t n[4];
-		size_t count = sc_meta_numbers(&one, n, 4);
-
-		if (now->burn_count == SC_ARCHIVE_BURNS_MAX)
-			return false;
-		if (count == 3)
-			n[count++] = n[1];
-		if (count != 4 || n[1] == 0 || n[1] < above || n[2] < n[1] ||
-		    n[2] >= UINT64_MAX - 1 || n[3] == 0 || n[3] > n[1])
-			return false;
-		above = n[2];
-		sc_archive_burn_append(now, (struct sc_archive_burn){ n[0], n[1], n[2], n[3] });
-	}
-	return true;
-}
-
-/* A number that is not there is 0. */
-static bool read_number(const struct sc_json *root, const char *name, uint64_t *ret_number)
-{
-	struct sc_json member;
-
-	*ret_number = 0;
-	return !sc_json_get(root, name, &member) || sc_json_u64(&member, ret_number);
-}
-
-static bool parse_epoch(const struct sc_json *root, struct sc_archive_epoch *now)
-{
-	if (!sc_meta_text(root, "host", now->host, sizeof(now->host)))
-		snprintf(now->host, sizeof(now->host), "another machine");
-	sc_json_get_i64(root, "since_us", &now->since_us);
-	return sc_meta_text(root, "stream_id", now->stream_id, sizeof(now->stream_id)) &&
-	       sc_meta_text(root, "owner", now->owner, sizeof(now->owner)) &&
-	       sc_json_get_u64(root, "epoch", &now->epoch) && now->epoch != 0 &&
-	       sc_json_get_u64(root, "floor", &now->floor) &&
-	       read_number(root, "named", &now->named) &&
-	       read_number(root, "lowest", &now->lowest) && read_burns(root, now) &&
-	       read_number(root, "start", &now->start);
-}
-
 static bool is_paged(const struct sc_json *root)
 {
 	uint64_t format;
@@ -219,7 +166,7 @@ static bool read_claim(struct sc_archive *archive, struct sc_archive_epoch *ret_
 	*ret_epoch = (struct sc_archive_epoch){ .needs_rewrite = true };
 	found = sc_archive_read_json(archive, SC_ARCHIVE_LIST, &text, &root, NULL, &ignored) == 0 &&
 		sc_json_get_kind(&root, "claim", SC_JSON_OBJECT, &claim) &&
-		parse_epoch(&claim, ret_epoch);
+		sc_archive_epoch_parse(&claim, ret_epoch);
 	ret_epoch->paged = found && is_paged(&root);
 	sc_bytes_done(&text);
 	return found;
@@ -235,7 +182,7 @@ int sc_archive_read_epoch(struct sc_archive *archive, struct sc_archive_epoch *r
 	struct sc_err why;
 	int rc = sc_archive_read_json(archive, SC_ARCHIVE_EPOCH, &text, &root, &info, &why);
 
-	if (rc == 0 && !parse_epoch(&root, &now))
+	if (rc == 0 && !sc_archive_epoch_parse(&root, &now))
 		rc = sc_archive_invalid(archive, SC_ARCHIVE_EPOCH, "it is not a valid epoch record",
 					&why);
 	now.paged = rc == 0 && is_paged(&root);

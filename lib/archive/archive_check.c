@@ -1,4 +1,5 @@
 /* archive_check.c: checking that the objects of an archive still exist, and reporting lost rows. */
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -230,9 +231,12 @@ static int audit_joins(struct sc_archive *archive, struct sc_err *err)
 	return SC_E_DATA;
 }
 
-/* Lost rows are reported in preference to a damaged object, which may have another copy. */
-int sc_archive_audit(struct sc_archive *archive, const struct sc_archive_options *options,
-		     struct sc_err *err)
+/*
+ * For a dry handle. SC_E_DATA, LOST or DAMAGED: opening it has shown lost rows or a damaged object.
+ * Lost rows are reported in preference to a damaged object, which may have another copy.
+ */
+static int audit(struct sc_archive *archive, const struct sc_archive_options *options,
+		 struct sc_err *err)
 {
 	const int rc = audit_objects(archive, options, err);
 	struct sc_err loss;
@@ -247,4 +251,71 @@ int sc_archive_audit(struct sc_archive *archive, const struct sc_archive_options
 		return rc;
 	*err = loss;
 	return lost;
+}
+
+/*
+ * For a replica that knows its archive only from the store. The directory may be on another machine, so
+ * its absence does not count. No rows are compared: without a record, that would read the whole log.
+ */
+static int audit_unvisited(struct sc_log *log, const struct sc_archive_record *record,
+			   const struct sc_archive_options *options, struct sc_err *err)
+{
+	struct sc_archive *archive = NULL;
+	struct sc_err ignored;
+	int rc = 0;
+
+	if (sc_archive_open_only(log, SC_RECORD_DIRECTORY(record), sc_archive_record_name(record),
+				 NULL, SC_ARCHIVE_DRY | SC_ARCHIVE_OBSERVE, &archive, &ignored) < 0)
+		return 0;
+	if (!strcmp(archive->epoch.stream_id, archive->stream_id)) {
+		rc = sc_holdings_check_end(archive, err);
+		if (rc == 0)
+			rc = sc_archive_report_losses(archive, false, options, err);
+	}
+	sc_archive_close(archive);
+	return rc;
+}
+
+/* An intact archive clears neither an unfinished restore nor a conflict of limits that still exists. */
+static bool problem_stands(const struct sc_archive *archive)
+{
+	struct sc_archive_status status;
+	struct sc_err ignored;
+
+	if (sc_archive_awaits_takeover(archive))
+		return true;
+	return sc_archive_has_newer_limits(archive) &&
+	       (sc_archive_status(archive->log, &status, &ignored) < 0 ||
+		status.problem == SC_CAUSE_OUTDATED_LIMITS);
+}
+
+int sc_holdings_audit(struct sc_log *log, uint64_t *ret_next, struct sc_err *err)
+{
+	const struct sc_archive_options options = { .now_us = sc_wall_us() };
+	struct sc_archive_record record = { .epoch = 0 };
+	struct sc_archive *archive = NULL;
+	struct sc_log_state state = { .rows_before = 0 };
+	bool is_conclusive;
+	int rc = sc_log_state(log, &state, err);
+
+	if (rc == 0)
+		rc = sc_archive_record_read(log, &record, err);
+	if (rc == 0 && record.url[0] && !record.pending && sc_store_is_directory(record.url)) {
+		if (record.epoch || record.seen_epoch || record.held.count)
+			rc = sc_archive_open_owned(log, NULL, SC_ARCHIVE_DRY | SC_ARCHIVE_OBSERVE,
+						   &archive, err);
+		else if (sc_log_store(log) && state.rows_before)
+			rc = audit_unvisited(log, &record, &options, err);
+	}
+	if (archive)
+		rc = audit(archive, &options, err);
+	if (archive && ret_next)
+		*ret_next = sc_archive_state(archive).next_offset;
+	is_conclusive = archive && !problem_stands(archive);
+	sc_archive_close(archive);
+	sc_archive_record_done(&record);
+	if (rc < 0)
+		return err->errnum == EACCES || (err->errnum == ENOENT && !state.rows_before) ? 0
+											      : rc;
+	return is_conclusive;
 }

@@ -106,3 +106,13 @@ int sc_archive_start(struct sc_archive *archive, struct sc_log_point *ret_point,
 					    ends.bytes_before, 0 };
 	return 1;
 }
+
+int sc_archive_has_rows_between(struct sc_archive *archive, size_t i, struct sc_err *err)
+{
+	struct sc_archive_ends ends, previous = { .rows_after = 0 };
+	int rc = sc_archive_peek(archive, i, &ends, err);
+
+	if (rc == 0 && i > 0)
+		rc = sc_archive_peek(archive, i - 1, &previous, err);
+	return rc < 0 ? rc : ends.rows_before != previous.rows_after;
+}

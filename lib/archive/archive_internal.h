@@ -44,6 +44,7 @@
 #define SC_ARCHIVE_EPOCH "epoch.json"
 #define SC_ARCHIVE_LIST "list.json"
 #define SC_ARCHIVE_CACHE "archive-list.json" /* in the log */
+#define SC_SIDES_STATE "outages.state" /* one number: 32 bits for the outages, and 32 for the messages */
 #define SC_ARCHIVE_SEALED "sealed/"
 #define SC_ARCHIVE_JOURNAL "journal/"
 #define SC_ARCHIVE_BLOCKS ".blocks"
@@ -250,8 +251,6 @@ bool sc_archive_key_parse(const struct sc_archive *archive, const struct sc_stor
 uint64_t sc_archive_tag(const struct sc_archive *archive);
 /* The end of the range that is burned where OFFSET is, or OFFSET. */
 uint64_t sc_archive_past(const struct sc_archive_epoch *epoch, uint64_t offset);
-/* EPOCH must have room. Earlier skips then end at burn.from, because its owner may have rows from there on. */
-void sc_archive_burn_append(struct sc_archive_epoch *epoch, struct sc_archive_burn burn);
 /* Was it put there by a machine that had been replaced? */
 bool sc_archive_is_late(const struct sc_archive_epoch *epoch, const struct sc_archive_item *item);
 
@@ -343,8 +342,7 @@ void sc_archive_cache_drop(struct sc_archive *archive);
 /* archive_start.c */
 /* The lost offsets from the recorded start to the first object or entry of list.json. Zeros if there are none. */
 struct sc_offsets sc_archive_lost_start(const struct sc_archive *archive);
-/* For the owner: the start that epoch.json should record, and writing it if it differs. */
-uint64_t sc_archive_due_start(struct sc_archive *archive);
+/* For the owner: writes the start that epoch.json should record, if it differs. */
 int sc_archive_record_start(struct sc_archive *archive, struct sc_err *err);
 /* How many segments, from the oldest, exceed the age or size of LIMIT. The newest never does. */
 int sc_archive_count_beyond(struct sc_archive *archive, const struct sc_keep *limit, int64_t now_us,
@@ -434,8 +432,6 @@ int sc_archive_verify_item(struct sc_archive *archive, struct sc_archive_item it
 int sc_archive_note_damaged(struct sc_archive *archive, const struct sc_archive_item *item, struct sc_err *err);
 
 /* archive_writer.c */
-/* The object with exactly the offsets of SEGMENT, or NULL. */
-const struct sc_archive_item *sc_archive_listed(const struct sc_archive *archive, const struct sc_sealed *segment);
 /* What is in the archive under KEY must be LEN bytes of FD from AT on. */
 int sc_archive_compare(struct sc_archive *archive, int fd, uint64_t at, uint64_t len, const char *path,
 		       const char *key, struct sc_err *err);
@@ -519,13 +515,13 @@ int sc_holdings_find_fork(struct sc_archive *archive, bool distrust, struct sc_f
 int sc_holdings_check_present(const struct sc_archive *archive, struct sc_err *err);
 /* Refuses an archive with rows that are not the log's, or without rows that only it should have. */
 int sc_holdings_confirm(struct sc_archive *archive, bool distrust, struct sc_err *err);
+/* The part of that which compares no rows. */
+int sc_holdings_check_end(struct sc_archive *archive, struct sc_err *err);
 /*
  * Call it with the RESULT of a read that may have unfolded a page, before you rely on what was read. If the
  * archive has changed, this confirms again that it is the log's. Returns RESULT, or that refusal.
  */
 int sc_holdings_recheck(struct sc_archive *archive, int result, struct sc_err *err);
-/* For a dry handle. SC_E_DATA, LOST or DAMAGED: opening it has shown lost rows or a damaged object. */
-int sc_archive_audit(struct sc_archive *archive, const struct sc_archive_options *options, struct sc_err *err);
 /* ERR says that another log owns the archive. Replaces its advice if a take-over would fail or be unsafe. */
 void sc_holdings_advise_loser(struct sc_archive *archive, struct sc_err *err);
 /* The advice for a log whose archive another copy owns. */
@@ -568,5 +564,38 @@ int sc_archive_write_epoch(struct sc_archive *archive, const struct sc_archive_e
 int sc_archive_wrest(struct sc_archive *archive, struct sc_err *err);
 /* list.json says what the items are. */
 int sc_archive_publish(struct sc_archive *archive, struct sc_err *err);
+/* The members of epoch.json, or of the claim in list.json. NOW must be zeroed. */
+bool sc_archive_epoch_parse(const struct sc_json *root, struct sc_archive_epoch *now);
+void sc_archive_epoch_put(struct sc_jsonw *w, const struct sc_archive_epoch *now);
+/* The archive's log.json. */
+struct sc_archive_stored {
+	struct sc_bytes text;
+	struct sc_json root;
+	struct sc_store_info info; /* of log.json itself; no ETag if it is missing */
+	bool is_copy;              /* TEXT is that of the second copy */
+};
+/* NAME is that file or its copy. */
+int sc_archive_read_copy(struct sc_archive *archive, const char *name, struct sc_archive_stored *s,
+		    struct sc_store_info *ret_info, struct sc_err *err);
+/* The caller releases s->text in any case. An error is that of log.json. */
+int sc_archive_read_stored(struct sc_archive *archive, struct sc_archive_stored *s, struct sc_err *err);
+/* If the archive ends before rows that its owner has uploaded, the next sync compares both files again. */
+void sc_archive_sides_doubt(const struct sc_archive *archive);
+/* It is observed by a replica. */
+bool sc_archive_follows(const struct sc_archive *archive);
+/* Whether a listed segment spans OFFSET. */
+bool sc_archive_spans(const struct sc_archive *archive, uint64_t offset);
+/*
+ * Of two segments, a listing shows only the one whose offsets include the other's. A damaged segment stays
+ * if some of its rows were given up, and so hides the smaller ones that have replaced the rest.
+ * Appends them to HIDDEN, which the caller frees in any case. They may overlap. A piece hides none.
+ */
+int sc_hidden_list(const struct sc_archive *archive, struct sc_archive_item damaged,
+		   struct sc_archive_items *hidden, struct sc_err *err);
+/* Reads them, notes the damaged ones in the handle, and adds the offsets of the others to INTACT, if given. */
+int sc_hidden_verify(struct sc_archive *archive, struct sc_archive_item damaged,
+		     struct sc_ranges *intact, struct sc_err *err);
+/* Writes or replaces the object NAME, if the log still owns the archive. */
+int sc_archive_put(struct sc_archive *archive, const char *name, const struct sc_bytes *text, struct sc_err *err);
 
 #endif

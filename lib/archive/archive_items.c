@@ -1,4 +1,4 @@
-/* archive_items.c: lists of an archive's objects, by offset. */
+/* archive_items.c: lists of an archive's objects, by offset, and their text. */
 #include <string.h>
 
 #include "base/search.h"
@@ -40,18 +40,6 @@ int sc_archive_shelve(struct sc_archive_items *list, const struct sc_archive_ite
 	return 0;
 }
 
-int sc_archive_add(struct sc_archive *archive, const struct sc_archive_item *item,
-		   struct sc_err *err)
-{
-	struct sc_archive_items list = { archive->items, archive->count, archive->cap };
-	int rc = sc_archive_shelve(&list, item, err);
-
-	archive->items = list.items;
-	archive->count = list.count;
-	archive->cap = list.cap;
-	return rc;
-}
-
 size_t sc_archive_at(const struct sc_archive_item *items, size_t count, uint64_t offset)
 {
 	return SC_SEARCH(i, count, items[i].last >= offset);
@@ -64,26 +52,6 @@ struct sc_archive_item *sc_archive_exact(const struct sc_archive_items *list,
 	struct sc_archive_item *found = i < list->count ? &list->items[i] : NULL;
 
 	return found && found->first == item->first && found->last == item->last ? found : NULL;
-}
-
-size_t sc_archive_item_of(const struct sc_archive *archive, uint64_t offset)
-{
-	return sc_archive_at(archive->items, archive->count, offset);
-}
-
-bool sc_archive_object_at(const struct sc_archive *archive, uint64_t offset,
-			  struct sc_archive_item *ret_item)
-{
-	const struct sc_archive_items *ships = &archive->ships;
-	size_t i = sc_archive_item_of(archive, offset);
-	size_t j = sc_archive_at(ships->items, ships->count, offset);
-	uint64_t sealed = i < archive->count ? archive->items[i].first : UINT64_MAX;
-	bool piece = j < ships->count && sealed > offset && ships->items[j].first < sealed;
-
-	if (!piece && i == archive->count)
-		return false;
-	*ret_item = piece ? ships->items[j] : archive->items[i];
-	return true;
 }
 
 bool sc_archive_has_item(const struct sc_archive_items *list, const struct sc_archive_item *item)
@@ -108,15 +76,6 @@ void sc_archive_drop_items(struct sc_archive_items *list, const struct sc_archiv
 	list->count = kept;
 }
 
-void sc_archive_tell(const struct sc_archive_options *o, enum sc_archive_act act, uint64_t first,
-		     uint64_t last, uint64_t bytes)
-{
-	struct sc_archive_step step = { act, first, last, bytes, NULL };
-
-	if (o->step)
-		o->step(o->arg, &step);
-}
-
 int sc_archive_add_ranges(struct sc_ranges *ranges, const struct sc_archive_items *list,
 			  struct sc_err *err)
 {
@@ -125,4 +84,43 @@ int sc_archive_add_ranges(struct sc_ranges *ranges, const struct sc_archive_item
 	for (size_t i = 0; rc == 0 && i < list->count; i++)
 		rc = sc_ranges_add(ranges, list->items[i].first, list->items[i].last + 1, err);
 	return rc;
+}
+
+static bool parse_entry(const struct sc_json *entry, struct sc_archive_item *ret_item)
+{
+	uint64_t n[4] = { 0, 0, 0, 0 };
+
+	if (sc_meta_numbers(entry, n, 4) < 3 || !n[0] || n[0] > n[1] || n[1] >= UINT64_MAX - 1)
+		return false;
+	*ret_item = (struct sc_archive_item){
+		.first = n[0], .last = n[1], .bytes = n[2], .epoch = n[3]
+	};
+	return true;
+}
+
+int sc_archive_list_parse(const struct sc_json *root, const char *name,
+			  struct sc_archive_items *into, struct sc_err *err)
+{
+	struct sc_archive_item item;
+	struct sc_json list, entry;
+	struct sc_json_walk walk;
+	struct sc_span key;
+	int rc = 0;
+
+	if (!sc_json_get(root, name, &list) || list.kind != SC_JSON_ARRAY)
+		return 0;
+	sc_json_walk_init(&walk, &list);
+	while (rc == 0 && sc_json_walk_next(&walk, &key, &entry)) {
+		if (!parse_entry(&entry, &item))
+			return 0;
+		rc = sc_archive_append(into, &item, err);
+	}
+	return rc < 0 ? rc : 1;
+}
+
+void sc_archive_list_put(struct sc_jsonw *w, const struct sc_archive_item *item)
+{
+	const uint64_t numbers[] = { item->first, item->last, item->bytes, item->epoch };
+
+	sc_meta_put_tuple(w, numbers, item->epoch ? 4 : 3);
 }

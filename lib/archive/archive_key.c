@@ -1,4 +1,4 @@
-/* archive_key.c: the names of the objects of an archive, and which of them count. */
+/* archive_key.c: the names of the objects of an archive. */
 #include <stdio.h>
 #include <string.h>
 
@@ -53,47 +53,4 @@ uint64_t sc_archive_tag(const struct sc_archive *archive)
 	const struct sc_archive_epoch *now = &archive->epoch;
 
 	return now->named && now->epoch >= now->named ? now->epoch : 0;
-}
-
-uint64_t sc_archive_past(const struct sc_archive_epoch *epoch, uint64_t offset)
-{
-	for (size_t i = 0; i < epoch->burn_count; i++)
-		if (offset >= epoch->burns[i].first && offset < epoch->burns[i].next)
-			return epoch->burns[i].next;
-	return offset;
-}
-
-void sc_archive_burn_append(struct sc_archive_epoch *epoch, struct sc_archive_burn burn)
-{
-	for (size_t i = 0; i < epoch->burn_count; i++) {
-		struct sc_archive_burn *earlier = &epoch->burns[i];
-
-		if (earlier->from > burn.from || earlier->next <= burn.from)
-			continue;
-		earlier->next = burn.from;
-		if (earlier->first > burn.from)
-			earlier->first = burn.from;
-	}
-	if (burn.from <= epoch->start) /* the new owner may not have that row */
-		epoch->start = 0;
-	epoch->burns[epoch->burn_count++] = burn;
-}
-
-/* A name that says no epoch is of one before they did. Of those that never do, what ends or begins
- * in a burned range is known to be late. */
-bool sc_archive_is_late(const struct sc_archive_epoch *epoch, const struct sc_archive_item *item)
-{
-	uint64_t from = item->epoch ? item->epoch : epoch->named ? epoch->named - 1 : epoch->epoch;
-
-	if (!epoch->epoch)
-		return false; /* nobody ever was replaced */
-	if (item->folded)
-		return false; /* its entries are judged when it is unfolded */
-	if (from < epoch->lowest || from > epoch->epoch)
-		return true;
-	for (size_t i = 0; i < epoch->burn_count; i++)
-		if (from < epoch->burns[i].epoch && item->last >= epoch->burns[i].from)
-			return true;
-	return !item->epoch && (sc_archive_past(epoch, item->first) != item->first ||
-				sc_archive_past(epoch, item->last) != item->last);
 }

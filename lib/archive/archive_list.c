@@ -1,5 +1,5 @@
 /*
- * archive_list.c: the entries of list.json, reading only the newest of them, and listing sealed/.
+ * archive_list.c: reading the newest entries of list.json, listing objects, and finding a listed one.
  *
  * {"format":1,"stream_id":ID,"floor":N,"segments":[[first,last,bytes,epoch],...]} has one entry per
  * line, in offset order, so its first lines and its last lines together are a valid, shorter list.
@@ -11,45 +11,6 @@
 #include "archive/archive_internal.h"
 
 #define HEAD_BYTES 320 /* enough for the other members and the first entry */
-
-static bool parse_entry(const struct sc_json *entry, struct sc_archive_item *ret_item)
-{
-	uint64_t n[4] = { 0, 0, 0, 0 };
-
-	if (sc_meta_numbers(entry, n, 4) < 3 || !n[0] || n[0] > n[1] || n[1] >= UINT64_MAX - 1)
-		return false;
-	*ret_item = (struct sc_archive_item){
-		.first = n[0], .last = n[1], .bytes = n[2], .epoch = n[3]
-	};
-	return true;
-}
-
-int sc_archive_list_parse(const struct sc_json *root, const char *name,
-			  struct sc_archive_items *into, struct sc_err *err)
-{
-	struct sc_archive_item item;
-	struct sc_json list, entry;
-	struct sc_json_walk walk;
-	struct sc_span key;
-	int rc = 0;
-
-	if (!sc_json_get(root, name, &list) || list.kind != SC_JSON_ARRAY)
-		return 0;
-	sc_json_walk_init(&walk, &list);
-	while (rc == 0 && sc_json_walk_next(&walk, &key, &entry)) {
-		if (!parse_entry(&entry, &item))
-			return 0;
-		rc = sc_archive_append(into, &item, err);
-	}
-	return rc < 0 ? rc : 1;
-}
-
-void sc_archive_list_put(struct sc_jsonw *w, const struct sc_archive_item *item)
-{
-	const uint64_t numbers[] = { item->first, item->last, item->bytes, item->epoch };
-
-	sc_meta_put_tuple(w, numbers, item->epoch ? 4 : 3);
-}
 
 /* Puts HEAD, up to its first entry, before the first whole entry of TAIL, which has room for it in
  * front. Empty if the list is laid out differently. */
@@ -178,4 +139,54 @@ int sc_archive_list_pieces(const struct sc_archive *archive, struct sc_archive_i
 	struct range_listing listing = { archive, UINT64_MAX, into, true };
 
 	return sc_archive_each(archive, SC_ARCHIVE_JOURNAL, each_item, &listing, err);
+}
+
+int sc_archive_add(struct sc_archive *archive, const struct sc_archive_item *item,
+		   struct sc_err *err)
+{
+	struct sc_archive_items list = { archive->items, archive->count, archive->cap };
+	int rc = sc_archive_shelve(&list, item, err);
+
+	archive->items = list.items;
+	archive->count = list.count;
+	archive->cap = list.cap;
+	return rc;
+}
+
+size_t sc_archive_item_of(const struct sc_archive *archive, uint64_t offset)
+{
+	return sc_archive_at(archive->items, archive->count, offset);
+}
+
+bool sc_archive_spans(const struct sc_archive *archive, uint64_t offset)
+{
+	size_t i = sc_archive_item_of(archive, offset);
+
+	return i < archive->count && archive->items[i].first <= offset;
+}
+
+bool sc_archive_object_at(const struct sc_archive *archive, uint64_t offset,
+			  struct sc_archive_item *ret_item)
+{
+	const struct sc_archive_items *ships = &archive->ships;
+	size_t i = sc_archive_item_of(archive, offset);
+	size_t j = sc_archive_at(ships->items, ships->count, offset);
+	uint64_t sealed = i < archive->count ? archive->items[i].first : UINT64_MAX;
+	bool piece = j < ships->count && sealed > offset && ships->items[j].first < sealed;
+
+	if (!piece && i == archive->count)
+		return false;
+	*ret_item = piece ? ships->items[j] : archive->items[i];
+	return true;
+}
+
+uint64_t sc_archive_shipped_reach(const struct sc_archive *archive, uint64_t offset)
+{
+	const struct sc_archive_items *ships = &archive->ships;
+
+	offset = sc_archive_past(&archive->epoch, offset);
+	for (size_t i = sc_archive_at(ships->items, ships->count, offset);
+	     i < ships->count && ships->items[i].first <= offset; i++)
+		offset = sc_archive_past(&archive->epoch, ships->items[i].last + 1);
+	return offset;
 }

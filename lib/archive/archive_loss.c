@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "archive/archive_internal.h"
+#include "archive/outages.h"
 
 /* sc_archive_at, without a search if the result is GUESS: two lists of an archive rarely differ. */
 static size_t find_near(const struct sc_archive_item *items, size_t count, size_t guess,
@@ -169,4 +170,26 @@ bool sc_archive_hole_of(const struct sc_err *err, uint64_t *ret_first, uint64_t 
 	*ret_first = err->first;
 	*ret_next = err->last + 1;
 	return true;
+}
+
+int sc_archive_outages_get(struct sc_archive *archive, struct sc_bytes *text, struct sc_err *err)
+{
+	struct sc_err why;
+	int rc = sc_store_get(archive->store, SC_NAME_KEY(archive, SC_OUTAGES_FILE), text, NULL,
+			      &why);
+
+	if (rc == SC_E_NOLOG)
+		sc_bytes_clear(text);
+	return rc == SC_E_NOLOG ? 0 : sc_archive_pass(rc, &why, err);
+}
+
+int sc_archive_losses_get(struct sc_archive *archive, struct sc_losses *losses, struct sc_err *err)
+{
+	struct sc_bytes text = SC_OUTAGES_TEXT;
+	int rc = sc_archive_outages_get(archive, &text, err);
+
+	if (rc == 0)
+		rc = sc_losses_parse(sc_bytes_span(&text), losses, err);
+	sc_bytes_done(&text);
+	return rc;
 }

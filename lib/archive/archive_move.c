@@ -12,7 +12,6 @@
 #include <unistd.h>
 
 #include "archive/archive_internal.h"
-#include "archive/hidden.h"
 #include "base/file.h"
 #include "log/replica/status.h"
 

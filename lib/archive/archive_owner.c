@@ -14,110 +14,12 @@
 #include <sys/param.h>
 #include <unistd.h>
 
+#include "archive/losses.h"
 #include "base/file.h"
 #include "archive/archive_internal.h"
 #include "archive/archive_url.h"
 
 #define TRIED "cannot archive"
-
-int sc_archive_taken_over(struct sc_archive *archive, const struct sc_archive_epoch *now,
-			  struct sc_err *err)
-{
-	char since[SC_TIME_TEXT];
-
-	sc_time_text(now->since_us, since);
-	if (now->epoch == archive->record.epoch)
-		sc_err_set(err, SC_E_NOAUTH, TRIED,
-			   "'%s' was taken over by %s at %s, which won a concurrent claim",
-			   archive->url, now->host, since);
-	else if (archive->record.epoch)
-		sc_err_set(
-			err, SC_E_NOAUTH, TRIED,
-			"'%s' was taken over by %s at %s: its epoch is %llu, this log's was %llu",
-			archive->url, now->host, since, (unsigned long long)now->epoch,
-			(unsigned long long)archive->record.epoch);
-	else
-		sc_err_set(err, SC_E_NOAUTH, TRIED,
-			   "'%s' is written by another copy of this log, or by this one before it "
-			   "changed archives: on %s since %s",
-			   archive->url, now->host, since);
-	sc_holdings_advise_other_owner(archive, err);
-	sc_err_field_u64(err, "epoch", now->epoch);
-	if (sc_log_store(archive->log)) { /* replicas hand it over as a matter of course */
-		sc_log_err(archive->log, err);
-		return SC_E_NOAUTH;
-	}
-	return sc_holdings_refuse(archive, SC_E_NOAUTH, SC_CAUSE_TAKEN_OVER, err);
-}
-
-int sc_archive_fence(struct sc_archive *archive, struct sc_err *err)
-{
-	struct sc_archive_epoch now;
-	int rc = sc_archive_read_epoch(archive, &now, err);
-
-	if (rc < 0)
-		return rc;
-	/* list.json has stood in for this very object. */
-	if (now.epoch < archive->epoch.epoch && archive->epoch.needs_rewrite &&
-	    !strcmp(now.etag, archive->epoch.etag))
-		now = archive->epoch;
-	if (strcmp(now.stream_id, archive->stream_id) != 0) {
-		sc_err_set(err, SC_E_CONFIG, TRIED,
-			   "'%s' holds another stream of that name, %s; this one is %s",
-			   archive->url, now.stream_id, archive->stream_id);
-		return sc_holdings_refuse_stream(archive, err);
-	}
-	if (now.epoch != archive->record.epoch || strcmp(now.owner, archive->record.owner) != 0) {
-		/* A backup or trial copy has seen the epoch of the owner, and has none of its own. */
-		bool is_copy = !archive->record.epoch && !sc_log_store(archive->log);
-
-		if (archive->role == SC_ROLE_OWNER)
-			archive->role = SC_ROLE_DEPOSED;
-		return now.epoch < archive->least_epoch ||
-				       (now.epoch == archive->least_epoch && !is_copy)
-			       ? sc_holdings_refuse_other(archive, &now, err)
-			       : sc_archive_taken_over(archive, &now, err);
-	}
-	archive->epoch = now;
-	return 0;
-}
-
-int sc_archive_explain(struct sc_archive *archive, int rc, struct sc_err *err)
-{
-	struct sc_err now;
-
-	if (sc_archive_is_dry(archive) || !archive->record.owner[0] ||
-	    (rc != SC_E_NOLOG && rc != SC_E_BUSY && rc != SC_E_DATA))
-		return rc;
-	sc_err_clear(&now);
-	if (sc_archive_fence(archive, &now) != SC_E_NOAUTH)
-		return rc;
-	if (err)
-		*err = now;
-	return SC_E_NOAUTH;
-}
-
-static void put_epoch(struct sc_jsonw *w, const struct sc_archive_epoch *now)
-{
-	sc_jsonw_u64(sc_jsonw_newline(w), "epoch", now->epoch);
-	sc_jsonw_str(sc_jsonw_newline(w), "owner", now->owner);
-	sc_jsonw_str(sc_jsonw_newline(w), "host", now->host);
-	sc_jsonw_time(sc_jsonw_newline(w), "since", now->since_us);
-	sc_jsonw_i64(sc_jsonw_newline(w), "since_us", now->since_us);
-	sc_jsonw_u64(sc_jsonw_newline(w), "floor", now->floor);
-	if (now->start)
-		sc_jsonw_u64(sc_jsonw_newline(w), "start", now->start);
-	if (now->named)
-		sc_jsonw_u64(sc_jsonw_newline(w), "named", now->named);
-	if (now->lowest)
-		sc_jsonw_u64(sc_jsonw_newline(w), "lowest", now->lowest);
-	if (!now->burn_count)
-		return;
-	sc_jsonw_array(sc_jsonw_newline(w), "burned");
-	for (const struct sc_archive_burn *b = now->burns; b < now->burns + now->burn_count; b++)
-		sc_meta_put_tuple(w, (uint64_t[]){ b->epoch, b->first, b->next, b->from }, 4);
-	sc_jsonw_end(w);
-}
 
 static int epoch_text(const struct sc_archive *archive, const struct sc_archive_epoch *now,
 		      struct sc_bytes *text)
@@ -125,7 +27,7 @@ static int epoch_text(const struct sc_archive *archive, const struct sc_archive_
 	struct sc_jsonw w = sc_meta_begin(text, now->paged ? SC_PAGES_FORMAT : SC_ARCHIVE_FORMAT,
 					  archive->stream_id);
 
-	put_epoch(&w, now);
+	sc_archive_epoch_put(&w, now);
 	sc_meta_put_checksum(&w, text);
 	return sc_jsonw_finish_line(&w);
 }
@@ -180,6 +82,52 @@ void sc_archive_next_epoch(const struct sc_archive *archive, struct sc_archive_e
 		now->named = now->epoch;
 }
 
+static bool is_given_up(const struct sc_log *log, uint64_t offset)
+{
+	struct sc_losses losses = { .latest_us = 0 };
+	struct sc_err ignored;
+	const bool found = sc_losses_read(log, &losses, &ignored) == 0 &&
+			   (sc_ranges_overlap(&losses.rows[SC_LOSS_ACCEPTED], offset, offset + 1) ||
+			    sc_ranges_overlap(&losses.rows[SC_LOSS_DROPPED], offset, offset + 1));
+
+	sc_losses_done(&losses);
+	return found;
+}
+
+/* The start is always the offset of a row, so an offset gap before that cannot look like a loss. */
+static uint64_t due_start(struct sc_archive *archive)
+{
+	struct sc_archive_item first = { .first = UINT64_MAX };
+	const bool had_rows = sc_archive_object_at(archive, 0, &first) || archive->unseen.count ||
+			      archive->record.end || sc_archive_status_shipped(archive);
+	uint64_t start = archive->epoch.start;
+	struct sc_log_point row;
+	struct sc_err ignored;
+
+	if (!had_rows)
+		start = sc_log_locate(archive->log, 0, &row, &ignored) == 1 ? row.offset : 0;
+	if (!start || start < archive->epoch.floor || first.first <= start ||
+	    !is_given_up(archive->log, start))
+		return start;
+	return sc_archive_find_row(archive, 0, &start, NULL, &ignored) == 1 ? start : 0;
+}
+
+int sc_archive_record_start(struct sc_archive *archive, struct sc_err *err)
+{
+	const uint64_t start = archive->role == SC_ROLE_OWNER ? due_start(archive)
+							      : archive->epoch.start;
+	struct sc_archive_epoch now;
+	int rc;
+
+	if (start == archive->epoch.start)
+		return 0;
+	rc = sc_archive_fence(archive, err);
+	now = archive->epoch;
+	now.start = start;
+	archive->listed_anew = true;
+	return rc < 0 ? rc : sc_archive_write_epoch(archive, &now, err);
+}
+
 int sc_archive_take_over(struct sc_archive *archive, struct sc_err *err)
 {
 	struct sc_archive_record *r = &archive->record;
@@ -191,7 +139,7 @@ int sc_archive_take_over(struct sc_archive *archive, struct sc_err *err)
 	r->epoch = now.epoch;
 	r->pending = true;
 	if (!archive->epoch.epoch && !sc_archive_restores(archive))
-		now.start = sc_archive_due_start(archive);
+		now.start = due_start(archive);
 	rc = sc_holdings_write(archive, err);
 	if (rc == 0)
 		rc = sc_archive_write_epoch(archive, &now, err);
@@ -258,7 +206,7 @@ static int list_text(const struct sc_archive *archive, const struct sc_pages *he
 	sc_jsonw_end(&w);
 	sc_jsonw_object(sc_jsonw_newline(&w), "claim");
 	sc_jsonw_str(&w, "stream_id", archive->stream_id);
-	put_epoch(&w, &archive->epoch);
+	sc_archive_epoch_put(&w, &archive->epoch);
 	sc_jsonw_end(&w);
 	sc_meta_put_checksum(&w, text);
 	return sc_jsonw_finish_line(&w);

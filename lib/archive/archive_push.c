@@ -23,6 +23,18 @@
 
 #define TRIED "cannot archive"
 
+/* The object with exactly the offsets of SEGMENT, or NULL. */
+static const struct sc_archive_item *find_listed(const struct sc_archive *archive,
+						 const struct sc_sealed *segment)
+{
+	size_t i = sc_archive_item_of(archive, segment->last);
+
+	return i < archive->count && archive->items[i].first == segment->first &&
+			       archive->items[i].last == segment->last
+		       ? &archive->items[i]
+		       : NULL;
+}
+
 /* 1: the segment in FD is intact and has the rows of PROOF. 0: it has others. */
 static int matches_proof(int fd, const char *path, const struct sc_log_proof *proof,
 			 struct sc_err *err)
@@ -152,7 +164,7 @@ static int list_verified(struct sc_archive *archive, const struct sc_sealed *seg
 	struct sc_archive_item *listed;
 	int rc = sc_archive_add(archive, item, err);
 
-	if (rc < 0 || !sc_archive_listed(archive, segment)) /* a larger object hides it */
+	if (rc < 0 || !find_listed(archive, segment)) /* a larger object hides it */
 		return rc;
 	listed = &archive->items[sc_archive_item_of(archive, item->last)];
 	listed->bytes = item->bytes;
@@ -169,7 +181,7 @@ static int push_one(struct sc_archive *archive, const struct sc_sealed *segment,
 					.first_us = segment->first_us,
 					.last_us = segment->last_us,
 					.epoch = sc_archive_tag(archive) };
-	const struct sc_archive_item *same = sc_archive_listed(archive, segment);
+	const struct sc_archive_item *same = find_listed(archive, segment);
 	bool there = same != NULL;
 	char path[PATH_MAX];
 	int fd = -1, rc;
@@ -311,8 +323,8 @@ static int push_all(struct sc_archive *archive, const struct sc_archive_options 
 		}
 	for (size_t i = first_due; rc == 0 && i < count; i++) {
 		const struct sc_sealed *s = &items[i];
-		enum sc_archive_act act = sc_archive_listed(archive, s) ? SC_ARCHIVE_FOUND
-									: SC_ARCHIVE_UPLOADED;
+		enum sc_archive_act act = find_listed(archive, s) ? SC_ARCHIVE_FOUND
+								  : SC_ARCHIVE_UPLOADED;
 		bool accepted = o->damage &&
 				sc_ranges_overlap(&o->damage->accepted, s->first, s->last + 1);
 		bool is_repair = heals(archive, s);

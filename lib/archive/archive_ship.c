@@ -16,22 +16,10 @@
 #include "base/search.h"
 #include "archive/archive_internal.h"
 #include "archive/holdings.h"
-#include "archive/trimmed.h"
 
 #define TRIED "cannot ship to the archive"
 #define SMALL (1u << 20) /* so many objects */
 #define SMALL_COUNT 256  /* that are smaller become larger ones */
-
-uint64_t sc_archive_shipped_reach(const struct sc_archive *archive, uint64_t offset)
-{
-	const struct sc_archive_items *ships = &archive->ships;
-
-	offset = sc_archive_past(&archive->epoch, offset);
-	for (size_t i = sc_archive_at(ships->items, ships->count, offset);
-	     i < ships->count && ships->items[i].first <= offset; i++)
-		offset = sc_archive_past(&archive->epoch, ships->items[i].last + 1);
-	return offset;
-}
 
 /* A segment of that name, or a larger one: whether it is ours, byte for byte, the next push
  * proves. */
@@ -151,18 +139,6 @@ static uint64_t merge_from(const struct sc_archive *archive, const struct sc_log
 			first = ships->items[i].first;
 	}
 	return small >= SMALL_COUNT ? first : 0;
-}
-
-int sc_archive_delete_spare(struct sc_archive *archive, const char *key, struct sc_err *err)
-{
-	int rc = sc_store_delete(sc_archive_writable(archive), key, err);
-
-	if (rc != SC_E_NOAUTH)
-		return rc;
-	if (err)
-		archive->warn(err);
-	sc_err_clear(err);
-	return 1;
 }
 
 /*
@@ -319,16 +295,6 @@ int sc_archive_ship(struct sc_archive *archive, const struct sc_archive_options 
 	if (rc >= 0)
 		rc = ship_from(archive, &state, start, options, err);
 	return sc_archive_explain(archive, rc, err);
-}
-
-int sc_archive_has_rows_between(struct sc_archive *archive, size_t i, struct sc_err *err)
-{
-	struct sc_archive_ends ends, previous = { .rows_after = 0 };
-	int rc = sc_archive_peek(archive, i, &ends, err);
-
-	if (rc == 0 && i > 0)
-		rc = sc_archive_peek(archive, i - 1, &previous, err);
-	return rc < 0 ? rc : ends.rows_before != previous.rows_after;
 }
 
 int sc_archive_is_alone(struct sc_archive *archive, const struct sc_archive_item *item,

@@ -72,52 +72,6 @@ struct sc_offsets sc_archive_lost_start(const struct sc_archive *archive)
 	return (struct sc_offsets){ epoch->start, end.offset };
 }
 
-static bool is_given_up(const struct sc_log *log, uint64_t offset)
-{
-	struct sc_losses losses = { .latest_us = 0 };
-	struct sc_err ignored;
-	const bool found = sc_losses_read(log, &losses, &ignored) == 0 &&
-			   (sc_ranges_overlap(&losses.rows[SC_LOSS_ACCEPTED], offset, offset + 1) ||
-			    sc_ranges_overlap(&losses.rows[SC_LOSS_DROPPED], offset, offset + 1));
-
-	sc_losses_done(&losses);
-	return found;
-}
-
-/* The start is always the offset of a row, so an offset gap before that cannot look like a loss. */
-uint64_t sc_archive_due_start(struct sc_archive *archive)
-{
-	struct sc_archive_item first = { .first = UINT64_MAX };
-	const bool had_rows = sc_archive_object_at(archive, 0, &first) || archive->unseen.count ||
-			      archive->record.end || sc_archive_status_shipped(archive);
-	uint64_t start = archive->epoch.start;
-	struct sc_log_point row;
-	struct sc_err ignored;
-
-	if (!had_rows)
-		start = sc_log_locate(archive->log, 0, &row, &ignored) == 1 ? row.offset : 0;
-	if (!start || start < archive->epoch.floor || first.first <= start ||
-	    !is_given_up(archive->log, start))
-		return start;
-	return sc_archive_find_row(archive, 0, &start, NULL, &ignored) == 1 ? start : 0;
-}
-
-int sc_archive_record_start(struct sc_archive *archive, struct sc_err *err)
-{
-	const uint64_t start = archive->role == SC_ROLE_OWNER ? sc_archive_due_start(archive)
-							      : archive->epoch.start;
-	struct sc_archive_epoch now;
-	int rc;
-
-	if (start == archive->epoch.start)
-		return 0;
-	rc = sc_archive_fence(archive, err);
-	now = archive->epoch;
-	now.start = start;
-	archive->listed_anew = true;
-	return rc < 0 ? rc : sc_archive_write_epoch(archive, &now, err);
-}
-
 /* Reading every object twice is too expensive over a network, so there the owner's findings select them. */
 static bool needs_verifying(const struct sc_archive *archive, const struct sc_losses *losses,
 			    const struct sc_archive_item *item)

@@ -29,48 +29,6 @@
 #define TRIED "cannot take over"
 #define TRIES 8
 
-uint64_t sc_archive_jump(int64_t now_us, int64_t last_us, int64_t pace_us, uint64_t pace_rows,
-			 uint64_t least)
-{
-	/* the times are those of files: any number */
-	double last = (double)last_us, span = last - (double)pace_us, since = (double)now_us - last,
-	       rows;
-	uint64_t jump = least > SC_RESTORE_JUMP ? least : SC_RESTORE_JUMP;
-
-	if (span < 1e6)
-		span = 1e6; /* a burst is no pace */
-	rows = since > 0 ? 2 * since / span * (double)pace_rows : 0;
-	if (rows > (double)SC_ARCHIVE_JUMP_MAX)
-		rows = (double)SC_ARCHIVE_JUMP_MAX;
-	if (rows > (double)jump)
-		jump = ((uint64_t)rows / SC_RESTORE_JUMP + 1) * SC_RESTORE_JUMP;
-	return jump;
-}
-
-bool sc_archive_burn_add(struct sc_archive_epoch *now, const struct sc_archive_burn *burn)
-{
-	size_t kept = 0;
-
-	for (size_t i = 0; i < now->burn_count; i++) {
-		struct sc_archive_burn b = now->burns[i];
-
-		if (b.from >= burn->from)
-			continue; /* the new one says it of more */
-		if (b.next <= now->floor) {
-			/* what it says is said of all that is held: nothing of before is */
-			if (b.epoch > now->lowest)
-				now->lowest = b.epoch;
-			continue;
-		}
-		now->burns[kept++] = b;
-	}
-	now->burn_count = kept;
-	if (kept == SC_ARCHIVE_BURNS_MAX)
-		return false;
-	sc_archive_burn_append(now, *burn);
-	return true;
-}
-
 /* No row of the log is where offsets were left out when another copy went on, and archived rows:
  * then this one is not what those were appended to. */
 static int check_gaps(struct sc_archive *archive, struct sc_err *err)

@@ -1,13 +1,21 @@
-/* archive_writer.c: leftovers, and comparing an object with a file. */
+/* archive_writer.c: writing a small object, deleting leftovers, and reporting a step. */
 #include <stdio.h>
 #include <string.h>
 
 #include "base/file.h"
-#include "crypto/digest.h"
 #include "archive/archive_internal.h"
 #include "archive/archive_url.h"
 
-#define TRIED "cannot archive"
+int sc_archive_put(struct sc_archive *archive, const char *name, const struct sc_bytes *text,
+		   struct sc_err *err)
+{
+	const int rc = sc_archive_fence(archive, err);
+
+	if (rc < 0)
+		return rc;
+	return sc_store_put(sc_archive_writable(archive), SC_NAME_KEY(archive, name), text->data,
+			    text->len, SC_STORE_ALWAYS, NULL, err);
+}
 
 static int sweep_unless_sealed(void *arg, const struct sc_store_item *entry, struct sc_err *err)
 {
@@ -50,31 +58,23 @@ void sc_archive_sweep(struct sc_archive *archive)
 		sc_archive_sweep_store(archive);
 }
 
-const struct sc_archive_item *sc_archive_listed(const struct sc_archive *archive,
-						const struct sc_sealed *segment)
+void sc_archive_tell(const struct sc_archive_options *o, enum sc_archive_act act, uint64_t first,
+		     uint64_t last, uint64_t bytes)
 {
-	size_t i = sc_archive_item_of(archive, segment->last);
+	struct sc_archive_step step = { act, first, last, bytes, NULL };
 
-	return i < archive->count && archive->items[i].first == segment->first &&
-			       archive->items[i].last == segment->last
-		       ? &archive->items[i]
-		       : NULL;
+	if (o->step)
+		o->step(o->arg, &step);
 }
 
-int sc_archive_compare(struct sc_archive *archive, int fd, uint64_t at, uint64_t len,
-		       const char *path, const char *key, struct sc_err *err)
+int sc_archive_delete_spare(struct sc_archive *archive, const char *key, struct sc_err *err)
 {
-	struct sc_sums sums;
-	int rc = sc_digest_fd(fd, at, len, &sums, err);
+	int rc = sc_store_delete(sc_archive_writable(archive), key, err);
 
-	if (rc == 0)
-		rc = sc_store_verify(archive->store, key, len, sums.sha256, err);
-	if (rc != SC_E_DATA)
+	if (rc != SC_E_NOAUTH)
 		return rc;
-	sc_err_set(err, SC_E_DATA, TRIED, "'%s/%s' has the name of '%s' but different contents",
-		   sc_store_url(archive->store), key, path);
-	sc_log_err(archive->log, err);
-	sc_err_next(err, "determine which is correct, and remove the other");
-	sc_err_field_str(err, "file", path);
-	return SC_E_DATA;
+	if (err)
+		archive->warn(err);
+	sc_err_clear(err);
+	return 1;
 }

@@ -6,7 +6,6 @@
 #include <sys/param.h>
 
 #include "archive/archive_internal.h"
-#include "archive/hidden.h"
 #include "archive/losses.h"
 #include "base/file.h"
 #include "log/report/side.h"

@@ -58,7 +58,7 @@ int sc_holdings_write(struct sc_archive *archive, struct sc_err *err)
 	return rc;
 }
 
-static bool is_follower(const struct sc_archive *archive)
+bool sc_archive_follows(const struct sc_archive *archive)
 {
 	return sc_archive_observes(archive) && sc_log_store(archive->log);
 }
@@ -71,7 +71,8 @@ static uint64_t expired_end(const struct sc_archive *archive)
 {
 	struct sc_log_state log;
 
-	if (is_follower(archive) && !sc_ranges_find(&archive->record.held, archive->epoch.floor))
+	if (sc_archive_follows(archive) &&
+	    !sc_ranges_find(&archive->record.held, archive->epoch.floor))
 		return 1;
 	if (sc_archive_observes(archive) && sc_log_state(archive->log, &log, NULL) == 0)
 		return MIN(archive->epoch.floor, log.next_offset);
@@ -94,10 +95,10 @@ int sc_holdings_save(struct sc_archive *archive, struct sc_err *err)
 		archive->unsaved = true;
 	}
 	/* Two replicas can also start one each in the same epoch. */
-	if (is_follower(archive) && end < record->end)
+	if (sc_archive_follows(archive) && end < record->end)
 		sc_ranges_clip(&record->held, 0, end);
 	/* Only the owner can accept the loss of the last rows, so a follower must not forget them. */
-	if (is_follower(archive) && unseen->count)
+	if (sc_archive_follows(archive) && unseen->count)
 		end = MAX(end, unseen->items[unseen->count - 1].last + 1);
 	rc = sc_holdings_add(archive, 1, expired_end(archive), err);
 	if (rc == 0)
@@ -117,13 +118,6 @@ int sc_holdings_save(struct sc_archive *archive, struct sc_err *err)
 	return rc < 0 || sc_archive_is_dry(archive) || !archive->unsaved
 		       ? rc
 		       : sc_holdings_write(archive, err);
-}
-
-static bool has_offset(const struct sc_archive *archive, uint64_t offset)
-{
-	size_t i = sc_archive_item_of(archive, offset);
-
-	return i < archive->count && archive->items[i].first <= offset;
 }
 
 /* This log verified ITEM from offset AT on, and its own file of that name has the same size. */
@@ -155,9 +149,9 @@ static uint64_t skip_archived(const struct sc_archive *archive, uint64_t at, boo
 	if (at < archive->epoch.floor)
 		return archive->epoch.floor;
 	/* The record is enough to skip an upload. The gate unfolds the page before any deletion. */
-	if (has_offset(archive, at) && archive->items[i].folded)
+	if (sc_archive_spans(archive, at) && archive->items[i].folded)
 		return MIN(sc_ranges_reach(&archive->record.held, at), archive->items[i].last + 1);
-	if (has_offset(archive, at) && is_verified(archive, &archive->items[i], at, trims))
+	if (sc_archive_spans(archive, at) && is_verified(archive, &archive->items[i], at, trims))
 		return archive->items[i].last + 1;
 	return trims && j < ships->count && ships->items[j].first <= at ? ships->items[j].last + 1
 									: at;
@@ -197,193 +191,6 @@ int sc_holdings_candidates(const struct sc_archive *archive, struct sc_sealed **
 		from = sc_holdings_extent(archive, total.sum.first, total.sum.last + 1, false) - 1;
 	return sc_segments_list(archive->log, SC_SEGMENTS_FROM(from, SIZE_MAX), ret_items,
 				ret_count, err);
-}
-
-static bool was_given_up(const struct sc_log *log, uint64_t offset)
-{
-	struct sc_damage damage = { .hash = 0 };
-	const bool accepted = sc_damage_read(log, &damage, NULL) == 0 &&
-			      sc_damage_is_accepted(&damage, offset, offset + 1);
-
-	sc_damage_done(&damage);
-	return accepted;
-}
-
-static int refuse_unarchived(const struct sc_archive *archive, uint64_t first, uint64_t end,
-			     struct sc_err *err)
-{
-	size_t i = sc_archive_item_of(archive, first) + has_offset(archive, first);
-	const bool is_copy = sc_archive_observes(archive) && !sc_log_store(archive->log);
-	/* Another copy has archived them, and a local log compares only its sealed rows. */
-	const bool is_uncompared = has_offset(archive, first) && !sc_log_store(archive->log) &&
-				   sc_ranges_reach(&archive->record.held, first) == first;
-	struct sc_log_state log;
-
-	if (sc_archive_observes(archive) && !is_copy && has_offset(archive, first) &&
-	    sc_log_state(archive->log, &log, NULL) == 0 &&
-	    archive->items[i - 1].last >= log.next_offset) {
-		sc_err_set(err, SC_E_REFUSED, "cannot trim",
-			   "it is behind its archive '%s', so their rows cannot be compared",
-			   archive->url);
-		sc_err_next(err, "run: sc-log replicate --once --store %s %s",
-			    sc_log_store(archive->log), SC_WORD(sc_log_path(archive->log)));
-		return sc_holdings_refuse(archive, SC_E_REFUSED, SC_CAUSE_AHEAD, err);
-	}
-	if (i < archive->count)
-		end = MIN(end, archive->items[i].first);
-	sc_err_set(err, SC_E_REFUSED, "cannot trim",
-		   "rows %" PRIu64 " to %" PRIu64 " %s its archive '%s'", first, end - 1,
-		   is_uncompared ? "have not been compared with" : "are not in", archive->url);
-	sc_log_err(archive->log, err);
-	if (was_given_up(archive->log, first))
-		sc_err_next(err, "they were given up as lost; to delete what is left of them, add "
-				 "--drop-unarchived");
-	else if (is_copy)
-		sc_err_next(err, "a backup or trial copy cannot archive them; to delete them "
-				 "anyway, add --drop-unarchived");
-	else
-		sc_err_next(
-			err,
-			"archive them with sc-seal --force --archive%s, or add --drop-unarchived",
-			sc_archive_observes(archive) ? " on the leader" : "");
-	sc_err_cause(err, SC_CAUSE_UNARCHIVED);
-	sc_err_range(err, first, end - 1);
-	return SC_E_REFUSED;
-}
-
-/* *RET_NEXT is how far the recorded archive has the rows from FROM on. Without one, *RET_ARCHIVE stays NULL. */
-static int open_verified(struct sc_log *log, enum sc_copy copy, uint64_t from, uint64_t end,
-			 struct sc_archive **ret_archive, uint64_t *ret_next, struct sc_err *err)
-{
-	const struct sc_archive_options options = { .now_us = sc_wall_us() };
-	int rc = sc_archive_open_recorded(log, NULL, SC_ARCHIVE_DRY | SC_ARCHIVE_OBSERVE,
-					  ret_archive, err);
-	struct sc_archive *archive = *ret_archive;
-
-	*ret_next = from;
-	if (!archive)
-		return rc;
-	rc = sc_archive_check(archive, from, end, false, &options, err);
-	if (rc == 0)
-		rc = sc_gate_verify(archive, copy, from, end, ret_next, err);
-	return rc;
-}
-
-uint64_t sc_holdings_verified_reach(struct sc_log *log, uint64_t from, uint64_t end)
-{
-	struct sc_archive *archive = NULL;
-	struct sc_err ignored;
-
-	(void)open_verified(log, SC_COPY_LOCAL, from, end, &archive, &from, &ignored);
-	sc_archive_close(archive);
-	return from;
-}
-
-static int trim(void *log, uint64_t next, struct sc_err *err)
-{
-	return sc_log_trim(log, next, err);
-}
-
-/* Has the next sc-seal verify the damaged or missing objects at these offsets. */
-static void hint_damage(const struct sc_archive *archive, uint64_t first, uint64_t next)
-{
-	if (archive->damaged.count || archive->suspects.count || archive->outdated)
-		sc_damage_hint(archive->log, SC_RETAIN_ARCHIVE, first, next);
-}
-
-static int require_copies(struct sc_removal *r, struct sc_err *err)
-{
-	uint64_t next;
-	int rc = open_verified(r->log, r->copy, r->first, r->next, &r->archive, &next, err);
-
-	r->drops = !r->archive;
-	if (rc < 0 || !r->archive || next == r->next)
-		return rc;
-	hint_damage(r->archive, next, next + 1);
-	return refuse_unarchived(r->archive, next, r->next, err);
-}
-
-/* Finds the rows that have a copy. An archive that cannot be used has none. */
-static void survey_copies(struct sc_removal *r, struct sc_ranges *confirmed,
-			  void (*warn)(const struct sc_err *err))
-{
-	const struct sc_archive_options options = { .now_us = sc_wall_us() };
-	struct sc_offsets rows = { .next = r->first };
-	struct sc_err why;
-	int rc = sc_archive_open_owned(r->log, NULL, SC_ARCHIVE_DRY | SC_ARCHIVE_OBSERVE,
-				       &r->archive, &why);
-
-	r->drops = true;
-	if (rc == 0 && !r->archive)
-		return;
-	r->warn = warn;
-	if (rc == 0)
-		rc = sc_archive_check(r->archive, r->first, r->next, false, &options, &why);
-	if (rc == 0)
-		rc = sc_gate_survey(r->archive, r->copy, r->first, r->next, confirmed, &why);
-	if (rc < 0) {
-		warn(&why);
-		return;
-	}
-	while ((rows = sc_gate_first_spoiled(r->archive, confirmed, rows.next, r->next)).first)
-		hint_damage(r->archive, rows.first, rows.next);
-}
-
-/*
- * A follower's trim has relied on uploads that it has no record of, and without one it would accept an
- * older archive. If sc-seal has the lock, that records them.
- */
-static void record_uploads(struct sc_archive *archive)
-{
-	struct sc_archive_record stored = { .epoch = 0 };
-	struct sc_seal *seal = NULL;
-	struct sc_err ignored;
-
-	if (sc_seal_open(archive->log, false, &seal, &ignored) < 0)
-		return;
-	/* It may have taken the archive over since that was opened. */
-	if (sc_archive_record_read(archive->log, &stored, &ignored) == 0 &&
-	    stored.epoch < archive->epoch.epoch) {
-		archive->role = SC_ROLE_OBSERVER;
-		(void)sc_holdings_save(archive, &ignored);
-	}
-	sc_archive_record_done(&stored);
-	sc_seal_close(seal);
-}
-
-int sc_holdings_trim(struct sc_log *log, uint64_t before, bool drop_unarchived,
-		     void (*warn)(const struct sc_err *err), struct sc_err *err)
-{
-	struct sc_ranges confirmed = { .items = NULL };
-	struct sc_removal removal = { .copy = SC_COPY_TRIMMED,
-				      .log = log,
-				      .next = before,
-				      .confirmed = &confirmed,
-				      .remove = trim,
-				      .arg = log };
-	struct sc_log_state state = { .floor = 0 };
-	uint64_t next;
-	int rc = sc_log_check_trim(log, before, err); /* now, because the log may grow */
-
-	if (rc == 0)
-		rc = sc_log_state(log, &state, err);
-	if (rc < 0)
-		return rc;
-	if (before <= state.floor) /* it only finishes a trim that was interrupted */
-		return sc_log_trim(log, before, err);
-	removal.first = state.floor;
-	if (drop_unarchived)
-		survey_copies(&removal, &confirmed, warn);
-	else
-		rc = require_copies(&removal, err);
-	if (rc == 0)
-		rc = sc_gate_remove(&removal, &next, err);
-	if (rc == 0 && removal.archive && is_follower(removal.archive) &&
-	    removal.archive->record.end < before)
-		record_uploads(removal.archive);
-	sc_archive_close(removal.archive);
-	sc_ranges_done(&confirmed);
-	return rc;
 }
 
 /* The first offset from AT on that RECORD does not list as archived. */

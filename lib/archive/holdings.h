@@ -31,6 +31,13 @@ int sc_holdings_save(struct sc_archive *archive, struct sc_err *err);
  * With DROP_UNARCHIVED, WARN gets those rows instead, and any failure to use the archive. */
 int sc_holdings_trim(struct sc_log *log, uint64_t before, bool drop_unarchived,
 		     void (*warn)(const struct sc_err *err), struct sc_err *err);
+/*
+ * A trim leaves rows in the file that has the log's first row, and files are uploaded as they are.
+ * This is whether the archive never had the last row that the log, in STATE, has deleted.
+ */
+bool sc_trimmed_is_unarchived(const struct sc_archive *archive, const struct sc_log_state *state);
+/* Whether such rows are still in a journal, which then has to be sealed instead of shipped. */
+bool sc_trimmed_is_in_journal(const struct sc_archive *archive, const struct sc_log_state *state);
 /* For a reader of both. SC_E_DATA, DIVERGED: the archive's older rows are not this log's history. A
  * difference among rows that the log holds is only passed to the archive's `warn`. */
 int sc_holdings_check_join(struct sc_archive *archive, struct sc_log *log, struct sc_err *err);

@@ -8,6 +8,7 @@
 
 #include "archive/archive_internal.h"
 #include "base/file.h"
+#include "crypto/digest.h"
 #include "log/hole.h"
 
 enum likeness {
@@ -277,6 +278,25 @@ static int compare_segment(struct search *s, size_t i, struct sc_err *err)
 	if (rc == SC_E_DATA && s->distrust && has_proof && item.last < s->log.next_offset)
 		return differs(s, item.first);
 	return rc;
+}
+
+int sc_archive_compare(struct sc_archive *archive, int fd, uint64_t at, uint64_t len,
+		       const char *path, const char *key, struct sc_err *err)
+{
+	struct sc_sums sums;
+	int rc = sc_digest_fd(fd, at, len, &sums, err);
+
+	if (rc == 0)
+		rc = sc_store_verify(archive->store, key, len, sums.sha256, err);
+	if (rc != SC_E_DATA)
+		return rc;
+	sc_err_set(err, SC_E_DATA, "cannot archive",
+		   "'%s/%s' has the name of '%s' but different contents",
+		   sc_store_url(archive->store), key, path);
+	sc_log_err(archive->log, err);
+	sc_err_next(err, "determine which is correct, and remove the other");
+	sc_err_field_str(err, "file", path);
+	return SC_E_DATA;
 }
 
 /* A piece is a part of a journal, so the store's checksum can show it without a download. */

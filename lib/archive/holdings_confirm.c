@@ -602,19 +602,13 @@ int sc_holdings_confirm(struct sc_archive *archive, bool distrust, struct sc_err
 	return sc_holdings_recheck(archive, rc, err);
 }
 
-int sc_holdings_recheck(struct sc_archive *archive, int result, struct sc_err *err)
+int sc_holdings_check_end(struct sc_archive *archive, struct sc_err *err)
 {
-	int rc;
+	struct sc_fork fork;
 
-	if (result < 0 || !archive->changed)
-		return result;
-	archive->changed = false;
-	rc = sc_holdings_check_present(archive, err);
-	if (rc == 0 && !sc_archive_observes(archive))
-		rc = sc_archive_fence(archive, err);
-	if (rc == 0)
-		rc = sc_holdings_confirm(archive, false, err);
-	return rc < 0 ? rc : result;
+	if (find_fork_below_log(archive, &fork))
+		return sc_holdings_refuse_fork(archive, &fork, err);
+	return check_complete(archive, err);
 }
 
 /* Two copies of a log can reach the same epoch, each in an archive of its own. */
@@ -692,75 +686,4 @@ int sc_holdings_check_join(struct sc_archive *archive, struct sc_log *log, struc
 	archive->role = SC_ROLE_READER;
 	sc_archive_record_done(&archive->record);
 	return rc == 0 && archive->recalled.unseen ? sc_archive_refresh(archive, err) : rc;
-}
-
-/*
- * For a replica that knows its archive only from the store. The directory may be on another machine, so
- * its absence does not count. No rows are compared: without a record, that would read the whole log.
- */
-static int audit_unvisited(struct sc_log *log, const struct sc_archive_record *record,
-			   const struct sc_archive_options *options, struct sc_err *err)
-{
-	struct sc_archive *archive = NULL;
-	struct sc_err ignored;
-	struct sc_fork fork;
-	int rc = 0;
-
-	if (sc_archive_open_only(log, SC_RECORD_DIRECTORY(record), sc_archive_record_name(record),
-				 NULL, SC_ARCHIVE_DRY | SC_ARCHIVE_OBSERVE, &archive, &ignored) < 0)
-		return 0;
-	if (!strcmp(archive->epoch.stream_id, archive->stream_id)) {
-		if (find_fork_below_log(archive, &fork))
-			rc = sc_holdings_refuse_fork(archive, &fork, err);
-		else
-			rc = check_complete(archive, err);
-		if (rc == 0)
-			rc = sc_archive_report_losses(archive, false, options, err);
-	}
-	sc_archive_close(archive);
-	return rc;
-}
-
-/* An intact archive clears neither an unfinished restore nor a conflict of limits that still exists. */
-static bool problem_stands(const struct sc_archive *archive)
-{
-	struct sc_archive_status status;
-	struct sc_err ignored;
-
-	if (sc_archive_awaits_takeover(archive))
-		return true;
-	return sc_archive_has_newer_limits(archive) &&
-	       (sc_archive_status(archive->log, &status, &ignored) < 0 ||
-		status.problem == SC_CAUSE_OUTDATED_LIMITS);
-}
-
-int sc_holdings_audit(struct sc_log *log, uint64_t *ret_next, struct sc_err *err)
-{
-	const struct sc_archive_options options = { .now_us = sc_wall_us() };
-	struct sc_archive_record record = { .epoch = 0 };
-	struct sc_archive *archive = NULL;
-	struct sc_log_state state = { .rows_before = 0 };
-	bool is_conclusive;
-	int rc = sc_log_state(log, &state, err);
-
-	if (rc == 0)
-		rc = sc_archive_record_read(log, &record, err);
-	if (rc == 0 && record.url[0] && !record.pending && sc_store_is_directory(record.url)) {
-		if (record.epoch || record.seen_epoch || record.held.count)
-			rc = sc_archive_open_owned(log, NULL, SC_ARCHIVE_DRY | SC_ARCHIVE_OBSERVE,
-						   &archive, err);
-		else if (sc_log_store(log) && state.rows_before)
-			rc = audit_unvisited(log, &record, &options, err);
-	}
-	if (archive)
-		rc = sc_archive_audit(archive, &options, err);
-	if (archive && ret_next)
-		*ret_next = sc_archive_state(archive).next_offset;
-	is_conclusive = archive && !problem_stands(archive);
-	sc_archive_close(archive);
-	sc_archive_record_done(&record);
-	if (rc < 0)
-		return err->errnum == EACCES || (err->errnum == ENOENT && !state.rows_before) ? 0
-											      : rc;
-	return is_conclusive;
 }

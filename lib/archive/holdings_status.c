@@ -32,6 +32,14 @@ bool sc_archive_awaits_takeover(const struct sc_archive *archive)
 	       sc_settings_of(archive->log)->next > record->backup_next;
 }
 
+bool sc_archive_has_newer_limits(const struct sc_archive *archive)
+{
+	const struct sc_settings *ours = sc_settings_of(archive->log);
+
+	return sc_retention_supersedes(&archive->retention, archive->retention_us, &ours->retention,
+				       ours->retention_us);
+}
+
 void sc_archive_status_save(const struct sc_archive *archive)
 {
 	const struct sc_archive_items *ships = &archive->ships;
@@ -104,6 +112,18 @@ uint64_t sc_archive_status_shipped(const struct sc_archive *archive)
 
 	read_state(archive->log, &archive->record, saved);
 	return sc_archive_observes(archive) && !has_shipped ? 0 : saved[SHIPPED_NEXT];
+}
+
+void sc_archive_sides_doubt(const struct sc_archive *archive)
+{
+	char path[PATH_MAX];
+
+	if (archive->role != SC_ROLE_OWNER ||
+	    sc_archive_state(archive).next_offset >=
+		    MAX(archive->record.end, sc_archive_status_shipped(archive)))
+		return;
+	sc_log_file(archive->log, path, SC_SIDES_STATE);
+	(void)sc_sys_unlink(path);
 }
 
 /* RECORD is the log's own; the owner's, from the store, may know more. */

@@ -5,7 +5,6 @@
 #include <sys/param.h>
 
 #include "archive/archive_internal.h"
-#include "archive/hidden.h"
 #include "archive/outages.h"
 #include "log/hole.h"
 #include "log/seal/repair.h"

@@ -11,31 +11,6 @@
 #include "log/report/side.h"
 #include "log/stored.h"
 
-#define STATE_FILE \
-	"outages.state" /* one number: 32 bits for the outages, and 32 for the messages */
-
-int sc_archive_outages_get(struct sc_archive *archive, struct sc_bytes *text, struct sc_err *err)
-{
-	struct sc_err why;
-	int rc = sc_store_get(archive->store, SC_NAME_KEY(archive, SC_OUTAGES_FILE), text, NULL,
-			      &why);
-
-	if (rc == SC_E_NOLOG)
-		sc_bytes_clear(text);
-	return rc == SC_E_NOLOG ? 0 : sc_archive_pass(rc, &why, err);
-}
-
-int sc_archive_losses_get(struct sc_archive *archive, struct sc_losses *losses, struct sc_err *err)
-{
-	struct sc_bytes text = SC_OUTAGES_TEXT;
-	int rc = sc_archive_outages_get(archive, &text, err);
-
-	if (rc == 0)
-		rc = sc_losses_parse(sc_bytes_span(&text), losses, err);
-	sc_bytes_done(&text);
-	return rc;
-}
-
 int sc_archive_outages_fetch(struct sc_archive *archive, struct sc_err *err)
 {
 	struct sc_bytes text = SC_OUTAGES_TEXT;
@@ -70,11 +45,7 @@ static int exchange(struct sc_archive *archive, bool has_own, struct sc_bytes *t
 		rc = sc_outages_merge(archive->log, text, err);
 	if (rc < 0 || hash_of(text) == archived)
 		return rc;
-	rc = sc_archive_fence(archive, err);
-	return rc < 0 ? rc
-		      : sc_store_put(sc_archive_writable(archive),
-				     SC_NAME_KEY(archive, SC_OUTAGES_FILE), text->data, text->len,
-				     SC_STORE_ALWAYS, NULL, err);
+	return sc_archive_put(archive, SC_OUTAGES_FILE, text, err);
 }
 
 /* *GIVEN is the hash of the file as it was last exchanged. */
@@ -117,18 +88,6 @@ static int sync_refused(struct sc_archive *archive, bool force, bool verify, uin
 	/* After a failure, no stamp matches. */
 	*given = rc < 0 ? ~stamp : rc == 1 ? waiting : stamp;
 	return rc < 0 ? rc : 0;
-}
-
-void sc_archive_sides_doubt(const struct sc_archive *archive)
-{
-	char path[PATH_MAX];
-
-	if (archive->role != SC_ROLE_OWNER ||
-	    sc_archive_state(archive).next_offset >=
-		    MAX(archive->record.end, sc_archive_status_shipped(archive)))
-		return;
-	sc_log_file(archive->log, path, STATE_FILE);
-	(void)sc_sys_unlink(path);
 }
 
 static uint64_t count_skipped(const struct sc_archive_epoch *epoch, const struct sc_page *page)
@@ -177,7 +136,7 @@ int sc_archive_sides_sync(struct sc_archive *archive, bool verify, struct sc_err
 		return 0;
 	snprintf(place, sizeof(place), "%llu %s", (unsigned long long)archive->epoch.epoch,
 		 archive->url);
-	stored = sc_stored_read_numbers(archive->log, STATE_FILE, place, &saved, 1);
+	stored = sc_stored_read_numbers(archive->log, SC_SIDES_STATE, place, &saved, 1);
 	outages = saved >> 32;
 	refused = (uint32_t)saved;
 	force = verify || stored < 0 || stored == SC_STORED_DAMAGED;
@@ -190,6 +149,6 @@ int sc_archive_sides_sync(struct sc_archive *archive, bool verify, struct sc_err
 	rc = sync_refused(archive, force, verify, &refused, err);
 	now = (uint64_t)outages << 32 | refused;
 	if (now != saved || (force && stored != SC_STORED_VALID))
-		sc_stored_write_numbers(archive->log, STATE_FILE, place, &now, 1);
+		sc_stored_write_numbers(archive->log, SC_SIDES_STATE, place, &now, 1);
 	return rc;
 }

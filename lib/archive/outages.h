@@ -21,7 +21,5 @@ int sc_archive_outages_fetch(struct sc_archive *archive, struct sc_err *err);
  * Without VERIFY, unchanged files cause no request, except one per handle if the archive may have a hole.
  */
 int sc_archive_sides_sync(struct sc_archive *archive, bool verify, struct sc_err *err);
-/* If the archive ends before rows that its owner has uploaded, the next sync compares both files again. */
-void sc_archive_sides_doubt(const struct sc_archive *archive);
 
 #endif

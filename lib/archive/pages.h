@@ -78,11 +78,8 @@ bool sc_page_name_parse(const char *name, struct sc_page *ret_page);
 /* 53 bits, which every JSON parser keeps. */
 uint64_t sc_pages_hash(const void *data, size_t len);
 /* The page of ENTRIES, without its times and rows. */
-int sc_page_encode(const struct sc_archive *archive, const struct sc_archive_items *entries,
+int sc_page_encode(const char *stream_id, const struct sc_archive_items *entries,
 		   struct sc_bytes *text, struct sc_page *ret_page, struct sc_err *err);
-/* Appends its entries to INTO. SC_E_DATA: it is damaged or missing. */
-int sc_page_read(struct sc_archive *archive, const struct sc_page *page, struct sc_archive_items *into,
-		 struct sc_err *err);
 
 /* pages_list.c */
 /* Changes when a file in sealed/ is created or deleted. 0 if the archive is no directory. */

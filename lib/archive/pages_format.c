@@ -119,10 +119,10 @@ uint64_t sc_pages_hash(const void *data, size_t len)
 	return XXH3_64bits(data, len) >> 11;
 }
 
-int sc_page_encode(const struct sc_archive *archive, const struct sc_archive_items *entries,
+int sc_page_encode(const char *stream_id, const struct sc_archive_items *entries,
 		   struct sc_bytes *text, struct sc_page *ret_page, struct sc_err *err)
 {
-	struct sc_jsonw w = sc_meta_begin(text, SC_PAGES_FORMAT, archive->stream_id);
+	struct sc_jsonw w = sc_meta_begin(text, SC_PAGES_FORMAT, stream_id);
 	struct sc_page page = { .first = entries->items[0].first, .segments = entries->count };
 
 	sc_jsonw_array(sc_jsonw_newline(&w), "segments");
@@ -142,30 +142,4 @@ int sc_page_encode(const struct sc_archive *archive, const struct sc_archive_ite
 	page.hash = sc_pages_hash(text->data, text->len);
 	*ret_page = page;
 	return 0;
-}
-
-int sc_page_read(struct sc_archive *archive, const struct sc_page *page,
-		 struct sc_archive_items *into, struct sc_err *err)
-{
-	struct sc_bytes text = { .max = SC_ARCHIVE_JSON_MAX };
-	char name[SC_PAGE_NAME];
-	struct sc_json root;
-	int rc;
-
-	sc_page_name(page, name);
-	rc = sc_store_get(archive->store, SC_NAME_KEY(archive, name), &text, NULL, err);
-	if (rc == 0 && sc_pages_hash(text.data, text.len) == page->hash &&
-	    sc_json_scan(sc_bytes_span(&text), &root, NULL) == 0)
-		rc = sc_archive_list_parse(&root, "segments", into, err);
-	sc_bytes_done(&text);
-	if (rc == 1)
-		return 0;
-	if (rc == 0)
-		sc_archive_invalid(archive, name, "its checksum does not match", err);
-	else if (rc == SC_E_NOLOG)
-		sc_archive_invalid(archive, name, "it is missing", err);
-	else if (!sc_damage_caused(err) && !sc_err_has_cause(err, SC_CAUSE_OFFLINE))
-		return rc;
-	sc_err_next(err, "to rebuild it, run sc-seal --check-archive on its log");
-	return SC_E_DATA;
 }

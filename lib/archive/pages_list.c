@@ -100,6 +100,33 @@ static int list_stretch(struct sc_archive_found *found, const struct stretch *s,
 	return sc_archive_list_range(archive, s->first, s->next, &found->segments, err);
 }
 
+/* Appends its entries to INTO. SC_E_DATA: it is damaged or missing. */
+static int fetch_page(struct sc_archive *archive, const struct sc_page *page,
+		      struct sc_archive_items *into, struct sc_err *err)
+{
+	struct sc_bytes text = { .max = SC_ARCHIVE_JSON_MAX };
+	char name[SC_PAGE_NAME];
+	struct sc_json root;
+	int rc;
+
+	sc_page_name(page, name);
+	rc = sc_store_get(archive->store, SC_NAME_KEY(archive, name), &text, NULL, err);
+	if (rc == 0 && sc_pages_hash(text.data, text.len) == page->hash &&
+	    sc_json_scan(sc_bytes_span(&text), &root, NULL) == 0)
+		rc = sc_archive_list_parse(&root, "segments", into, err);
+	sc_bytes_done(&text);
+	if (rc == 1)
+		return 0;
+	if (rc == 0)
+		sc_archive_invalid(archive, name, "its checksum does not match", err);
+	else if (rc == SC_E_NOLOG)
+		sc_archive_invalid(archive, name, "it is missing", err);
+	else if (!sc_damage_caused(err) && !sc_err_has_cause(err, SC_CAUSE_OFFLINE))
+		return rc;
+	sc_err_next(err, "to rebuild it, run sc-seal --check-archive on its log");
+	return SC_E_DATA;
+}
+
 /* 1 if list.json is no longer the one in FOUND, whose pages may then be deleted. */
 static int is_replaced(struct sc_archive *archive, const struct sc_archive_found *found,
 		       struct sc_err *err)
@@ -119,7 +146,7 @@ static int read_page(struct sc_archive *archive, struct sc_page *page,
 		     struct sc_archive_found *found, struct sc_err *err)
 {
 	struct sc_err why;
-	int rc = sc_page_read(archive, page, &found->named, &why);
+	int rc = fetch_page(archive, page, &found->named, &why);
 	int replaced = rc == SC_E_DATA ? is_replaced(archive, found, err) : 0;
 
 	if (rc == 0 || replaced != 0)

@@ -146,13 +146,9 @@ static int upload(struct sc_archive *archive, const struct sc_page *page,
 		  const struct sc_bytes *text, struct sc_err *err)
 {
 	char name[SC_PAGE_NAME];
-	int rc = sc_archive_fence(archive, err);
 
-	if (rc < 0)
-		return rc;
 	sc_page_name(page, name);
-	return sc_store_put(sc_archive_writable(archive), SC_NAME_KEY(archive, name), text->data,
-			    text->len, SC_STORE_ALWAYS, NULL, err);
+	return sc_archive_put(archive, name, text, err);
 }
 
 static int write_page(struct sc_archive *archive, const struct sc_archive_items *entries,
@@ -161,7 +157,7 @@ static int write_page(struct sc_archive *archive, const struct sc_archive_items 
 	const struct sc_page *old = sc_pages_find(&archive->pages, entries->items[0].last);
 	struct sc_bytes text = { .max = SC_ARCHIVE_JSON_MAX };
 	struct sc_page page;
-	int rc = sc_page_encode(archive, entries, &text, &page, err);
+	int rc = sc_page_encode(archive->stream_id, entries, &text, &page, err);
 
 	if (rc == 0)
 		rc = find_bounds(archive, entries, old, &page, err);

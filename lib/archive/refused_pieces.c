@@ -146,10 +146,7 @@ int sc_pieces_write(struct sc_archive *archive, const struct sc_pieces *old,
 	sc_jsonw_end(&w);
 	sc_meta_put_checksum(&w, &text);
 	rc = sc_jsonw_finish_line(&w) < 0 ? sc_err_nomem(err, SC_PIECES_TRIED)
-					  : sc_archive_fence(archive, err);
-	if (rc == 0)
-		rc = sc_store_put(sc_archive_writable(archive), SC_NAME_KEY(archive, LIST),
-				  text.data, text.len, SC_STORE_ALWAYS, NULL, err);
+					  : sc_archive_put(archive, LIST, &text, err);
 	sc_bytes_done(&text);
 	for (size_t i = 0; rc == 0 && i < old->count; i++)
 		if (!sc_pieces_have(list, old->items[i].hash))

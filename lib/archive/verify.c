@@ -4,83 +4,6 @@
 #include <sys/param.h>
 
 #include "archive/archive_internal.h"
-#include "archive/hidden.h"
-
-void sc_archive_suspect(struct sc_archive *archive, const struct sc_archive_item *item,
-			const struct sc_err *err)
-{
-	if (sc_damage_caused(err) && !sc_err_has_cause(err, SC_CAUSE_GAP))
-		(void)sc_ranges_add(&archive->suspects, item->first, item->last + 1, NULL);
-}
-
-void sc_archive_leave_hints(struct sc_archive *archive, const struct sc_log *log)
-{
-	for (size_t i = 0; i < archive->suspects.count; i++)
-		sc_damage_hint(log, SC_RETAIN_ARCHIVE, archive->suspects.items[i].first,
-			       archive->suspects.items[i].next);
-	archive->suspects.count = 0;
-}
-
-static int read_segment(struct sc_archive *archive, struct sc_archive_item *item,
-			struct sc_err *err)
-{
-	struct sc_archive_segment *segment = NULL;
-	int rc = sc_archive_segment_open(archive, item, &segment, err);
-
-	if (rc == 0)
-		rc = sc_segment_verify(sc_archive_segment_inner(segment), err);
-	sc_archive_segment_close(segment);
-	return rc;
-}
-
-int sc_archive_note_damaged(struct sc_archive *archive, const struct sc_archive_item *item,
-			    struct sc_err *err)
-{
-	archive->outdated |= !item->piece && !sc_archive_observes(archive);
-	return sc_archive_append(&archive->damaged, item, err);
-}
-
-static int add_finding(const struct sc_archive_item *item, struct sc_damage *damage,
-		       struct sc_err *err)
-{
-	if (sc_damage_tolerates(damage, SC_RETAIN_ARCHIVE, item->first, item->last + 1))
-		return 0;
-	return sc_ranges_add(&damage->found[SC_RETAIN_ARCHIVE], item->first, item->last + 1, err);
-}
-
-int sc_archive_add_findings(const struct sc_archive *archive, struct sc_damage *damage,
-			    struct sc_err *err)
-{
-	int rc = 0;
-
-	for (size_t i = 0; rc == 0 && i < archive->damaged.count; i++)
-		rc = add_finding(&archive->damaged.items[i], damage, err);
-	for (size_t i = 0; rc == 0 && i < archive->unseen.count; i++) {
-		const struct sc_archive_item *item = &archive->unseen.items[i];
-
-		if (sc_ranges_reach(&archive->record.lost, item->first) <= item->last)
-			rc = add_finding(item, damage, err);
-	}
-	return rc;
-}
-
-int sc_archive_verify_item(struct sc_archive *archive, struct sc_archive_item item,
-			   struct sc_err *err)
-{
-	struct sc_hash chain;
-	int rc;
-
-	if (sc_archive_has_item(&archive->damaged, &item))
-		return SC_E_DATA;
-	rc = item.piece ? sc_archive_blocks_chain(archive, &item, &chain, err)
-			: read_segment(archive, &item, err);
-	/* An observer lists a lost segment among the others. */
-	archive->outdated |= rc == SC_E_NOLOG && !item.unseen;
-	if (rc == 0 || !sc_damage_caused(err))
-		return rc;
-	rc = sc_archive_note_damaged(archive, &item, err);
-	return rc < 0 ? rc : SC_E_DATA;
-}
 
 /* The name of a piece also spans the rows that were given up just before it. Removes those from PIECE. */
 static int narrow_piece(struct sc_archive *archive, struct sc_archive_item *piece,
@@ -355,18 +278,6 @@ int sc_archive_settle_damage(struct sc_archive *archive, const struct sc_archive
 		return forget_damage(archive, kept, err);
 	damaged->count = kept;
 	return rc;
-}
-
-uint64_t sc_archive_hole_start(const struct sc_archive *archive, struct sc_log *log, uint64_t from,
-			       uint64_t end)
-{
-	const uint64_t next = sc_archive_past(&archive->epoch, from);
-	uint64_t with, without;
-
-	if (next == from || next >= end || sc_log_count_from(log, from, &with, NULL) < 0 ||
-	    sc_log_count_from(log, end, &without, NULL) < 0)
-		return from;
-	return with - without == end - next ? next : from;
 }
 
 /* Whether the counts show that the log assigned no offset from FROM up to the archive's first row. */

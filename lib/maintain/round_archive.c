@@ -5,7 +5,7 @@
 #include "archive/losses.h"
 #include "archive/outages.h"
 #include "archive/record.h"
-#include "archive/trimmed.h"
+#include "archive/holdings.h"
 #include "archive/verify.h"
 #include "base/clock.h"
 #include "log/replica/status.h"
