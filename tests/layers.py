@@ -15,10 +15,14 @@ from pathlib import Path
 
 PROTOCOLS = {"cast", "durable", "msg"}
 LIB = Path("lib")
+# What a read-only module may call in lib/store. A new function counts as a write until it is listed here.
+STORE_READS = re.compile(
+    r"sc_(place|prefetch)_\w+|sc_store_(open|close|url|folder|is_\w+|watch_\w+|report_decay|head|get|range|tail|list|verify)"
+)
 
 
 def read_layers():
-    """Each module, lowest first, with the patterns of the third-party headers that it may include."""
+    """Each module, lowest first, with the patterns of the third-party headers that it may include, and any "read-only"."""
     rows = (line.split("#")[0].split() for line in (LIB / "layers.txt").read_text().splitlines())
     return {LIB / row[0]: row[1:] for row in rows if row}
 
@@ -82,6 +86,10 @@ def check_symbols(layers, objects):
         for used, name in uses[source].items():
             if not may_use(layers, source.parent, used.parent):
                 yield f"{source} may not use {name} of {used}"
+        if "read-only" in layers[source.parent]:
+            for name in needed[source]:
+                if name in defined and defined[name].parent == LIB / "store" and not STORE_READS.fullmatch(name):
+                    yield f"{source} is read-only, and may not use {name}"
 
 
 def main(objects):

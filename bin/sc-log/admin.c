@@ -1,7 +1,8 @@
 /* admin.c: verify, trim, source, reindex. */
 #include <stdio.h>
 
-#include "archive/holdings.h"
+#include "archive/compare/holdings.h"
+#include "archive/owner/owner.h"
 #include "log/reader.h"
 #include "log/seal/damage.h"
 #include "sc-log.h"

@@ -7,7 +7,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-#include "archive/losses.h"
+#include "archive/compare/losses.h"
 #include "base/clock.h"
 #include "base/file.h"
 #include "health/health.h"

@@ -1,7 +1,7 @@
 /* info.c: describes a log, or lists the logs in a directory. */
-#include "archive/holdings.h"
-#include "archive/losses.h"
-#include "archive/pages_notice.h"
+#include "archive/compare/holdings.h"
+#include "archive/compare/losses.h"
+#include "archive/owner/owner.h"
 #include "health/consumers.h"
 #include "health/health.h"
 #include "health/limits.h"

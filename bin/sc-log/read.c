@@ -1,7 +1,7 @@
 /* read.c: the read and tail subcommands. */
 #include <unistd.h>
 
-#include "archive/holdings.h"
+#include "archive/compare/holdings.h"
 #include "history/outages.h"
 #include "pipe/local.h"
 #include "sc-log.h"

@@ -1,5 +1,5 @@
 /* metrics.c: --metrics-file. It holds times, not ages, so it stays true if sc-seal stops. */
-#include "archive/holdings.h"
+#include "archive/compare/holdings.h"
 #include "base/clock.h"
 #include "log/seal/scrub.h"
 #include "sc-seal.h"

@@ -1,12 +1,10 @@
 /* archive.c: an archive as it is now: whose it is, and which segments it holds. */
 #include "archive/archive.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/file.h"
 #include "archive/archive_internal.h"
 #include "archive/archive_url.h"
 

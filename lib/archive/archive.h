@@ -20,7 +20,7 @@
  *     epoch.json        who may write, and from which offset on rows are kept; changed only by
  *     compare-and-swap
  *     list.json         the segments, for readers who cannot list (https), and a copy of epoch.json
- *     pages/NAME        the older entries of a long list; see archive/pages.h
+ *     pages/NAME        the older entries of a long list, which are immutable
  *     sealed/NAME       the segments; created once, and replaced only if damaged
  *     journal/NAME      blocks of journals that are in no segment yet; created once, removed when
  *     segments hold their rows. They are not in list.json.
@@ -28,6 +28,7 @@
 #ifndef SC_ARCHIVE_ARCHIVE_H
 #define SC_ARCHIVE_ARCHIVE_H
 
+#include "archive/format/join.h"
 #include "log/meta.h"
 #include "log/proof.h"
 #include "log/range.h"
@@ -35,9 +36,9 @@
 #include "log/seal/seal.h"
 #include "store/store.h"
 
-#define SC_RESTORE_JUMP (1ull << 20) /* the fewest offsets that a new owner skips */
-
 struct sc_archive;
+struct sc_damage;
+struct sc_losses;
 
 /* To read; URL ends with the log's name. SETTINGS may be NULL. Rows that list.json names and no
  * object has are lost, also at either end: reading them gives SC_E_DATA. */
@@ -134,128 +135,24 @@ int sc_archive_prove(struct sc_archive *archive, uint64_t from, uint64_t end, XX
 int sc_archive_verify(struct sc_archive *archive, uint64_t from, uint64_t end, struct sc_log_proof *ret_proof,
 		      struct sc_err *err);
 
-/* How a log's archive is opened. */
-enum {
-	SC_ARCHIVE_DRY = 1,         /* nothing is written */
-	SC_ARCHIVE_ACCEPT_LOSS = 2, /* it may be an older copy of the recorded archive */
-	SC_ARCHIVE_NEW = 4,         /* an empty location replaces the recorded archive */
-	SC_ARCHIVE_OBSERVE = 8,     /* a replica or a trial restore may read one that it does not own */
-	SC_ARCHIVE_UNCHECKED = 16,  /* for updating its table: its rows are not compared with the log's */
-	SC_ARCHIVE_NO_RECORD = 32,  /* a corrupt archive.json counts as none */
-	SC_ARCHIVE_ALL_PAGES = 64,  /* the objects of every page are listed */
-};
+/* Adds the objects that the handle has found damaged, or newly missing, to DAMAGE, unless it accepts them. */
+int sc_archive_add_findings(const struct sc_archive *archive, struct sc_damage *damage,
+			    struct sc_err *err);
+/* Passes the offsets at which reads have met damage to sc_damage_hint. */
+void sc_archive_leave_hints(struct sc_archive *archive, const struct sc_log *log);
 /*
- * To archive LOG in the folder of archives at URL (the log's name is added). Unless it is a dry run,
- * the caller holds the log's seal until the archive is closed. A log that records no archive claims
- * an empty location. Otherwise it has to be the recorded archive, wherever that is now: see
- * archive/holdings.h.
+ * LOG has a hole from FROM to before END. Returns FROM, or the end of the skipped offsets there if the log's count
+ * agrees. A reader would learn that from the object before them, which may be damaged.
  */
-int sc_archive_open_log(struct sc_log *log, const char *url, const struct sc_store_settings *settings, unsigned how,
-			struct sc_archive **ret_archive, struct sc_err *err);
-/* The same at the location that LOG records. *RET_ARCHIVE is NULL if it records none. */
-int sc_archive_open_recorded(struct sc_log *log, const struct sc_store_settings *settings, unsigned how,
-			     struct sc_archive **ret_archive, struct sc_err *err);
-/* The archive as it is becomes this log's alone: the machine that had it is refused from then on.
- * Not in a dry run. */
-int sc_archive_take_over(struct sc_archive *archive, struct sc_err *err);
-/*
- * For a log that lost its archive.json, or is another copy of that log: opens and takes over. The
- * archive is proved to be a part of the log before: SC_E_REFUSED "ahead" when it has rows that the
- * log has not (then sc_log_restore is the way), SC_E_DATA when the newest ones are others; then
- * whoever has it keeps it. The log goes on above all that the other one may have given, and what
- * that one has on its way counts for nothing; SC_E_REFUSED "no_offsets", "too_often": there are not
- * so many offsets, or marks. Dry: as the archive is now, nothing is changed.
- */
-struct sc_archive_seizure {
-	bool dry, accept_loss;
-	bool no_jump;             /* no offset is left out: the other one gave none, or the same ones */
-	uint64_t jump;            /* so many are, at least; less than 2^20 is that */
-	bool jump_given;          /* also when the log takes it back from a restore that has archived nothing */
-	int64_t now_us;           /* 0 = the clock's */
-	struct sc_damage *damage; /* of the log; a move requires it, and records the damage that it meets */
-	/* of what came of it, once it is done */
-	char host[80];            /* who had it, and since when; empty: nobody */
-	int64_t since_us;
-	uint64_t epoch;           /* ours */
-	uint64_t first, next;     /* what was left out; the log goes on at NEXT */
-	/* of a move */
-	char moved_from[1024];    /* empty: nothing was copied */
-	uint64_t fork;            /* the rows from here on were not the log's, and were not copied; or 0 */
-};
-int sc_archive_seize(struct sc_log *log, const char *url, const struct sc_store_settings *settings,
-		     struct sc_archive_seizure *seizure, struct sc_archive **ret_archive, struct sc_err *err);
-/* The same after copying the log's history from the recorded archive, which stays as it is, to URL.
- * No offset is skipped. It may be killed and called again. */
-int sc_archive_move(struct sc_log *log, const char *url, const struct sc_store_settings *settings,
-		    struct sc_archive_seizure *seizure, struct sc_archive **ret_archive, struct sc_err *err);
+uint64_t sc_archive_hole_start(const struct sc_archive *archive, struct sc_log *log, uint64_t from,
+			       uint64_t end);
+/* The outages (log/report/outages.h), into TEXT, which is empty if there are none. The lines are not checked. */
+int sc_archive_outages_get(struct sc_archive *archive, struct sc_bytes *text, struct sc_err *err);
+/* The losses among them. */
+int sc_archive_losses_get(struct sc_archive *archive, struct sc_losses *losses, struct sc_err *err);
 
-enum sc_archive_act {
-	SC_ARCHIVE_UPLOADED,      /* the segment was put there, and verified */
-	SC_ARCHIVE_FOUND,         /* it was there, and was verified: an earlier run died before it could note it */
-	SC_ARCHIVE_REMOVED,       /* the archive does not hold it any more */
-	SC_ARCHIVE_SHIPPED,       /* rows of a journal were put there, and verified */
-	SC_ARCHIVE_LOST,          /* rows that were there are not, nor does the log have them: somebody removed their objects */
-	SC_ARCHIVE_SKIPPED,       /* the log dropped these rows unarchived; the archive continues after them */
-	SC_ARCHIVE_REPAIRED,      /* an object that was damaged or missing is replaced */
-	SC_ARCHIVE_UNREADABLE,    /* the log's segment is damaged, and was not uploaded */
-};
-struct sc_archive_step {
-	enum sc_archive_act act;
-	uint64_t first, last, file_bytes;
-	const char *file;         /* in place of those, for repaired metadata; else NULL */
-};
-struct sc_damage;
-struct sc_limits;
-struct sc_archive_options {
-	void *arg;                /* of the callbacks; each may be NULL */
-	void (*step)(void *arg, const struct sc_archive_step *step); /* after it is done; in a dry run: would be */
-	bool (*progress)(void *arg, uint64_t done, uint64_t total); /* bytes of files; false: stop here, with 0 */
-	int64_t now_us;           /* 0 = the clock's */
-	struct sc_limits *limits; /* from which sc_archive_keep's are derived; NULL: they are final */
-	const struct sc_damage *damage; /* local files to skip, or to upload as they are; may be NULL */
-};
-/*
- * Begins a round that is to delete the local rows [FROM, END), which may be empty. It lists every
- * object if ALL is set, and once a day all or, with pages, a share of them.
- * It also repeats the comparison made at the opening.
- */
-int sc_archive_check(struct sc_archive *archive, uint64_t from, uint64_t end, bool all,
-		     const struct sc_archive_options *options, struct sc_err *err);
-/* After a complete push: reports each range that is still lost as a step. SC_E_DATA "lost" if there
- * is one, unless ACCEPT, which removes them from the record. */
-int sc_archive_report_losses(struct sc_archive *archive, bool accept, const struct sc_archive_options *options,
-			     struct sc_err *err);
-/* Every segment of the log that the archive has not yet, from the lowest. What an upload that died
- * left is finished. */
-int sc_archive_push(struct sc_archive *archive, const struct sc_archive_options *options,
-		struct sc_err *err);
-/*
- * What is in journals and not yet there, each piece of a journal as one object, up to what readers
- * of the log see: whole commits, on disk. Nothing new: nothing is asked. Rows that were sealed
- * before they could be shipped come with their segments: until these were pushed nothing is
- * shipped, so that the archive has no hole. Many small objects are put together as larger ones.
- */
-int sc_archive_ship(struct sc_archive *archive, const struct sc_archive_options *options,
-		struct sc_err *err);
-/* In a dry run, before the next two: SEGMENT would have been put there by now, if it is not
- * held. */
-int sc_archive_foresee(struct sc_archive *archive, const struct sc_sealed *segment,
-		struct sc_err *err);
-/* The archive was seen, in this run, to hold all rows of SEGMENT, the very bytes or those it was
- * made of; or it had them for as long as it keeps rows. */
-bool sc_archive_holds(const struct sc_archive *archive, const struct sc_sealed *segment);
-/* Segments that are not to be kept go from the archive, from the lowest; the floor is published
- * before. The newest stays. */
-int sc_archive_keep(struct sc_archive *archive, const struct sc_keep *keep, const struct sc_archive_options *options,
-		    struct sc_err *err);
+/* The rest is for the archive's table. */
 
-/* The rest is for the archive's table. A reader may call sc_archive_host and sc_archive_skipped. */
-
-/* sc_archive_open_recorded without its sweep and its hint about retention. */
-int sc_archive_open_owned(struct sc_log *log, const struct sc_store_settings *settings, unsigned how,
-			  struct sc_archive **ret_archive, struct sc_err *err);
-/* Reads epoch.json again. SC_E_NOAUTH if the log no longer owns the archive. */
-int sc_archive_fence(struct sc_archive *archive, struct sc_err *err);
 struct sc_archive_host {
 	struct sc_log *log;
 	struct sc_store *store;
@@ -277,9 +174,6 @@ bool sc_archive_skipped(const struct sc_archive *archive, uint64_t offset);
 struct sc_tables_settings;
 /* 1, or 0 and zeroed settings if the archive has no valid ones. */
 int sc_archive_get_table_settings(struct sc_archive *archive, struct sc_tables_settings *ret_settings,
-				  struct sc_err *err);
-/* NULL deletes them. */
-int sc_archive_put_table_settings(struct sc_archive *archive, const struct sc_tables_settings *settings,
 				  struct sc_err *err);
 
 #endif

@@ -9,9 +9,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "base/file.h"
 #include "archive/forecast.h"
-#include "archive/archive_internal.h"
 
 #define TRIED "cannot read"
 #define WINDOW SC_FORECAST_CHUNK

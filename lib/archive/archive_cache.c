@@ -9,7 +9,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/file.h"
 #include "archive/archive_internal.h"
 #include "log/stored.h"
 

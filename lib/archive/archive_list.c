@@ -7,7 +7,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/file.h"
 #include "archive/archive_internal.h"
 
 #define HEAD_BYTES 320 /* enough for the other members and the first entry */

@@ -4,12 +4,10 @@
  * Retention raises the floor before it deletes. Rows at or above the floor that list.json names and
  * no object has are therefore lost. The writer keeps them in list.json until the loss is accepted.
  */
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "archive/archive_internal.h"
-#include "archive/outages.h"
+#include "log/report/losses.h"
 
 /* sc_archive_at, without a search if the result is GUESS: two lists of an archive rarely differ. */
 static size_t find_near(const struct sc_archive_item *items, size_t count, size_t guess,

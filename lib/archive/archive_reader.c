@@ -14,12 +14,9 @@
 #include <sys/param.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <xxhash.h>
 
-#include "base/file.h"
 #include "archive/forecast.h"
-#include "archive/archive_internal.h"
 #include "log/format/segment_tail.h"
 
 #define TRIED "cannot read"

@@ -8,9 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/file.h"
 #include "archive/forecast.h"
-#include "archive/archive_internal.h"
 #include "log/format/segment_tail.h"
 
 #define TRIED "cannot read segment"

@@ -1,6 +1,4 @@
 /* archive_settings.c: reading the archive's log.json, or its second copy. */
-#include <sys/param.h>
-
 #include "archive/archive_internal.h"
 
 /* The member "replica" follows the checksum, and has a hash of its own. */

@@ -2,8 +2,7 @@
 #include <sys/param.h>
 
 #include "archive/archive_internal.h"
-#include "archive/losses.h"
-#include "archive/outages.h"
+#include "log/report/losses.h"
 
 int sc_archive_count_beyond(struct sc_archive *archive, const struct sc_keep *limit, int64_t now_us,
 			    size_t *ret_count, struct sc_err *err)

@@ -9,7 +9,6 @@
 
 #include "base/file.h"
 #include "base/hex.h"
-#include "json/scan.h"
 #include "archive/archive_internal.h"
 #include "store/place.h"
 

@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <xxhash.h>
 
-#include "base/file.h"
 #include "log/stored.h"
 
 #define FORMAT 1

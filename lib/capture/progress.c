@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "archive/gate.h"
+#include "archive/owner/gate.h"
 #include "base/file.h"
 #include "json/line.h"
 #include "log/report/side.h"

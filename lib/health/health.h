@@ -9,7 +9,7 @@
 #ifndef SC_HEALTH_HEALTH_H
 #define SC_HEALTH_HEALTH_H
 
-#include "archive/holdings.h"
+#include "archive/compare/holdings.h"
 #include "log/report/status.h"
 
 #define SC_HEALTH_RECENT_MS 3600000 /* how long a finished event is reported */

@@ -7,6 +7,7 @@
 #include <poll.h>
 #include <stdlib.h>
 
+#include "archive/owner/owner.h"
 #include "base/clock.h"
 #include "base/sys.h"
 #include "base/thread.h"

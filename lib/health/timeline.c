@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-#include "archive/losses.h"
+#include "archive/compare/losses.h"
 #include "base/clock.h"
 #include "base/jsonw.h"
 #include "base/sys.h"

@@ -6,12 +6,11 @@
 #include <sys/param.h>
 #include <xxhash.h>
 
+#include "archive/compare/holdings.h"
 #include "base/file.h"
 #include "log/hole.h"
 #include "log/seal/damage.h"
 #include "archive/archive_url.h"
-#include "archive/holdings.h"
-#include "archive/verify.h"
 #include "history/history_internal.h"
 #include "history/survey.h"
 

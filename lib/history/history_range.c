@@ -4,7 +4,7 @@
 #include <poll.h>
 #include <sys/param.h>
 
-#include "archive/holdings.h"
+#include "archive/compare/holdings.h"
 #include "base/clock.h"
 #include "log/pending.h"
 #include "log/seal/damage.h"

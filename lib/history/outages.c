@@ -4,7 +4,6 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-#include "archive/outages.h"
 #include "cli/say.h"
 #include "history/history_internal.h"
 #include "history/source.h"

@@ -1,9 +1,7 @@
 /* history/verify.c: one hash over the rows of a log and its archive, except for accepted losses. */
 #include <inttypes.h>
-#include <sys/param.h>
 
-#include "archive/losses.h"
-#include "archive/outages.h"
+#include "archive/compare/losses.h"
 #include "history/history_internal.h"
 #include "log/proof.h"
 

@@ -1,16 +1,15 @@
 /*
  * heal.c: the steps of a round that find damaged files, and repair local ones from the archive.
  *
- * A push repairs the archive: see archive/verify.h. Damage that remains is recorded, and its files are
+ * A push repairs the archive: see archive/owner/verify.h. Damage that remains is recorded, and its files are
  * verified again by later rounds, so that they notice one that was put back.
  */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
-#include "archive/archive_url.h"
-#include "archive/losses.h"
-#include "archive/verify.h"
+#include "archive/compare/losses.h"
+#include "archive/owner/verify.h"
 #include "base/clock.h"
 #include "log/directory.h"
 #include "log/hole.h"

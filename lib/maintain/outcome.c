@@ -2,7 +2,6 @@
 #include <errno.h>
 #include <unistd.h>
 
-#include "archive/record.h"
 #include "base/file.h"
 #include "base/peer.h"
 #include "log/directory.h"

@@ -7,7 +7,6 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-#include "archive/archive_url.h"
 #include "base/sys.h"
 #include "health/limits.h"
 #include "log/directory.h"

@@ -5,7 +5,7 @@
  *           owns its lists until sc_round_done. The options outlive both.
  * Units     sizes in bytes; times in us since 1970 UTC.
  * Errors    those of log/seal/seal.h and archive/archive.h.
- * Safety    one thread at a time per target. Rows are removed only through archive/gate.h.
+ * Safety    one thread at a time per target. Rows are removed only through archive/owner/gate.h.
  * Source    man/sc-seal.1, which describes the options.
  */
 #ifndef SC_MAINTAIN_ROUND_H
@@ -14,8 +14,8 @@
 #include <sys/stat.h>
 #include <sys/types.h>
 
-#include "archive/gate.h"
-#include "archive/holdings.h"
+#include "archive/owner/gate.h"
+#include "archive/compare/holdings.h"
 #include "log/seal/damage.h"
 #include "log/seal/jump.h"
 #include "table/upkeep/upkeep.h"

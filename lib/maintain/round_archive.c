@@ -1,12 +1,9 @@
 /* round_archive.c: the steps of a round that use the archive: opening it, uploads, expiry, shipping. */
 #include <stdlib.h>
 
-#include "archive/pages_notice.h"
-#include "archive/losses.h"
-#include "archive/outages.h"
-#include "archive/record.h"
-#include "archive/holdings.h"
-#include "archive/verify.h"
+#include "archive/compare/losses.h"
+#include "archive/owner/verify.h"
+#include "archive/side/refused.h"
 #include "base/clock.h"
 #include "log/replica/status.h"
 #include "maintain/round_internal.h"

@@ -7,7 +7,6 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "archive/record.h"
 #include "base/clock.h"
 #include "base/sys.h"
 #include "base/thread.h"

@@ -7,6 +7,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "archive/owner/owner.h"
 #include "base/file.h"
 #include "cli/meter.h"
 #include "log/reader.h"

@@ -6,7 +6,7 @@
  */
 #include <stdlib.h>
 
-#include "archive/gate.h"
+#include "archive/owner/gate.h"
 #include "base/sys.h"
 #include "log/times.h"
 #include "replication/replication_internal.h"

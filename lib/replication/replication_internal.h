@@ -8,7 +8,7 @@
 #include "cluster/bucket.h"
 #include "cluster/tenure.h"
 #include "archive/archive_url.h"
-#include "archive/holdings.h"
+#include "archive/compare/holdings.h"
 #include "log/replica/applier.h"
 #include "replication/replication.h"
 #include "slatedb/db.h"

@@ -8,7 +8,7 @@
 #include <poll.h>
 #include <stdio.h>
 
-#include "archive/verify.h"
+#include "archive/owner/verify.h"
 #include "log/build/build.h"
 #include "replication/replication_internal.h"
 

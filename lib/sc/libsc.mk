@@ -21,7 +21,7 @@ $(PIC_OBJECTS): ALL_CFLAGS += $(PIC)
 $(PIC_OBJECTS): lib/sc/libsc.mk
 
 # Only these are compiled twice. The copies without hooks precede the archive, so the linker ignores its own.
-HOOK_SOURCES := lib/archive/pages_size.c lib/base/clock.c lib/base/sys.c lib/store/decay.c
+HOOK_SOURCES := lib/archive/format/pages_size.c lib/base/clock.c lib/base/sys.c lib/store/decay.c
 HOOKLESS := $(HOOK_SOURCES:%.c=$(OUT)/obj/install/%.o)
 $(call objects_of,$(HOOK_SOURCES)): ALL_CFLAGS += -DSC_TEST_HOOKS
 

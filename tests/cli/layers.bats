@@ -59,3 +59,15 @@ layers() { python3 "$SC_ROOT/tests/layers.py" .; }
 	run -1 layers
 	[[ $output == *'lib/cast is not in lib/layers.txt'* ]]
 }
+
+@test "a read-only module may read a store, and not write to it" {
+	mkdir lib/store lib/reader
+	printf '%s\n' store 'reader read-only' >>lib/layers.txt
+	define store/get sc_store_get sync
+	define store/put sc_store_put sync
+	define reader/a sc_a sc_store_get
+	run -0 layers
+	define reader/a sc_a sc_store_put
+	run -1 layers
+	[[ $output == *'lib/reader/a.c is read-only, and may not use sc_store_put'* ]]
+}

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "archive/owner/owner.h"
 #include "base/file.h"
 #include "archive/archive.h"
 #include "log/format/meta.h"

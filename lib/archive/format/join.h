@@ -12,6 +12,7 @@
 
 #include "log/format/block.h"
 
+#define SC_RESTORE_JUMP (1ull << 20) /* the fewest offsets that a new owner skips */
 #define SC_UNCOUNTED UINT64_MAX
 #define SC_EDGE(offset, rows) ((struct sc_edge){ (offset), (rows), NULL })
 

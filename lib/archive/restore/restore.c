@@ -20,9 +20,8 @@
 #include <stdio.h>
 #include <sys/param.h>
 
-#include "archive/losses.h"
-#include "archive/outages.h"
-#include "archive/refused.h"
+#include "archive/compare/losses.h"
+#include "archive/side/refused.h"
 #include "archive/restore/restore_internal.h"
 #include "base/hex.h"
 #include "log/layout.h"

@@ -12,9 +12,9 @@
 #include <unistd.h>
 
 #include "archive/archive_url.h"
-#include "archive/losses.h"
-#include "archive/outages.h"
+#include "archive/compare/losses.h"
 #include "archive/restore/restore_internal.h"
+#include "archive/side/refused.h"
 #include "base/file.h"
 #include "log/report/side.h"
 #include "log/seal/damage.h"

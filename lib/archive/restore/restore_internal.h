@@ -10,7 +10,8 @@
 #ifndef SC_ARCHIVE_RESTORE_RESTORE_INTERNAL_H
 #define SC_ARCHIVE_RESTORE_RESTORE_INTERNAL_H
 
-#include "archive/rebuild.h"
+#include "archive/owner/owner_internal.h"
+#include "archive/owner/rebuild.h"
 #include "archive/restore/restore.h"
 #include "log/build/build.h"
 

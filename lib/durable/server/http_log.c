@@ -6,7 +6,8 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-#include "archive/holdings.h"
+#include "archive/compare/holdings.h"
+#include "archive/owner/owner.h"
 #include "base/clock.h"
 #include "base/file.h"
 #include "durable/wire/sse.h"

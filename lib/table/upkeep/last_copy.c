@@ -1,5 +1,5 @@
 /*
- * last_copy.c: the rule of archive/gate.h for Parquet files, which may outlive the segments of their rows.
+ * last_copy.c: the rule of archive/owner/gate.h for Parquet files, which may outlive the segments of their rows.
  *
  * Before a table is deleted, its rows are read from the log or the archive.
  */

@@ -8,6 +8,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include "archive/owner/owner.h"
 #include "base/file.h"
 #include "archive/archive_url.h"
 #include "table/upkeep/upkeep_internal.h"

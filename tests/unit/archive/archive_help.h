@@ -9,6 +9,7 @@
 #include "../log/help.h"
 
 #include "archive/archive.h"
+#include "archive/owner/owner.h"
 #include "archive/restore/restore.h"
 
 static char shelf[300], archive_url[320], log_url[330];

@@ -2,6 +2,7 @@
 #include "archive_help.h"
 
 #include "archive/archive_internal.h"
+#include "archive/owner/owner_internal.h"
 #include "store/store_internal.h"
 
 static char listed_key[SC_ARCHIVE_KEY];

@@ -4,7 +4,7 @@
  */
 #include "archive_help.h"
 
-#include "archive/gate.h"
+#include "archive/owner/gate.h"
 
 static int note_removal(void *arg, uint64_t next, struct sc_err *unused)
 {

@@ -7,6 +7,7 @@
  * that was replaced between its question and its write.
  */
 // run: limit 400
+#include "archive/owner/owner_internal.h"
 #include "archive_help.h"
 #include "../log/die.h"
 

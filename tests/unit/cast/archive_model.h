@@ -11,6 +11,7 @@
 
 #include "../history/feed_help.h"
 
+#include "archive/owner/owner.h"
 #include "cast/stream.h"
 #include "net/ws/frame.h"
 

@@ -8,6 +8,7 @@
 
 #include "../log/help.h"
 
+#include "archive/owner/owner.h"
 #include "history/history.h"
 #include "archive/restore/restore.h"
 #include "log/seal/seal.h"

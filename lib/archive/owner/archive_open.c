@@ -1,0 +1,359 @@
+/* archive_open.c: opening an archive for its log, as its owner or as an observer. */
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "archive/owner/owner_internal.h"
+#include "base/sys.h"
+#include "log/hole.h"
+#include "log/replica/mark.h"
+
+#define TRIED "cannot archive"
+
+int sc_archive_begin(struct sc_archive *archive, struct sc_log *log, const char *url,
+		     const char *name, const struct sc_store_settings *settings, struct sc_err *err)
+{
+	archive->log = log;
+	archive->can_list = !sc_store_is_web(url);
+	archive->listed_anew = true; /* it is compared once a run */
+	snprintf(archive->stream_id, sizeof(archive->stream_id), "%s", sc_log_stream_id(log));
+	return sc_archive_connect(archive, url, name, settings, err);
+}
+
+int sc_archive_load_record(struct sc_archive *archive, const struct sc_log *log, struct sc_err *err)
+{
+	const struct sc_archive_record *record = &archive->record;
+	int rc = sc_archive_record_read(log, &archive->record, err);
+
+	archive->relocated = record->url[0] && !sc_archive_is_recorded(archive);
+	archive->least_epoch = MAX(record->epoch - record->pending,
+				   MAX(record->shared_epoch, record->seen_epoch));
+	return rc;
+}
+
+static bool may_observe(const struct sc_archive *archive, unsigned how)
+{
+	bool is_copy = !archive->record.epoch &&
+		       !sc_archive_record_is_misused(&archive->record, archive->log);
+
+	return how & SC_ARCHIVE_OBSERVE && (sc_log_store(archive->log) || is_copy);
+}
+
+static int list(struct sc_archive *archive, unsigned how, struct sc_err *err)
+{
+	int rc = sc_archive_put_log(archive, false, err); /* compares only */
+
+	if (may_observe(archive, how) && archive->record.epoch < MAX(archive->least_epoch, 1))
+		sc_archive_observe(archive);
+	/* The cache does not vouch for the objects of a copy. */
+	if (rc == 0)
+		rc = archive->relocated ? sc_archive_refresh(archive, err)
+					: sc_archive_refresh_cached(archive, err);
+	if (rc == SC_E_NOLOG && !archive->relocated && !(how & SC_ARCHIVE_NEW) &&
+	    !sc_err_has_cause(err, SC_CAUSE_NO_BUCKET) &&
+	    sc_holdings_check_present(archive, err) < 0) {
+		if (err)
+			err->errnum = ENOENT;
+		return err ? err->code : rc;
+	}
+	if (rc == SC_E_NOLOG && !archive->relocated && !sc_archive_is_dry(archive) &&
+	    archive->record.url[0])
+		sc_archive_status_fail(archive, SC_CAUSE_ARCHIVE_MISSING);
+	return rc;
+}
+
+/* The location is not the recorded one, so the copies of the log's own rows are not verified there. */
+static int relocate(struct sc_archive *archive, struct sc_err *err)
+{
+	struct sc_archive_record *record = &archive->record;
+	size_t len = strlen(record->url);
+	struct sc_log_state state;
+	int rc = sc_log_state(archive->log, &state, err);
+
+	if (rc == 0)
+		sc_ranges_clip(&record->held, 0, state.floor);
+	if (rc < 0 || strncmp(archive->url, record->url, len) != 0 || archive->url[len] != '/')
+		return rc;
+	sc_err_set(err, SC_E_CONFIG, TRIED, "'%s' would be inside its archive", archive->url);
+	sc_log_err(archive->log, err);
+	sc_err_next(err, "omit the log's name: use --archive %s", SC_RECORD_DIRECTORY(record));
+	return SC_E_CONFIG;
+}
+
+static void warn_of_unknown_archive(const struct sc_archive *archive)
+{
+	struct sc_err warning;
+
+	sc_err_set(&warning, SC_E_PARTIAL, "starting a new archive for",
+		   "any rows that it has deleted or cannot read are only in the former one");
+	sc_log_err(archive->log, &warning);
+	archive->warn(&warning);
+}
+
+/* Even a damaged record shows that the log had an archive, which an empty location cannot be. */
+static int check_not_empty(const struct sc_archive *archive, struct sc_err *err)
+{
+	if (archive->count || archive->ships.count)
+		return 0;
+	sc_err_set(err, SC_E_NOLOG, TRIED,
+		   "its " SC_ARCHIVE_RECORD " is damaged, and '%s' holds no archive", archive->url);
+	sc_err_next(err,
+		    "mount its disk, or check --archive; if the archive is lost, run: sc-seal %s "
+		    "--archive %s --new-archive",
+		    SC_WORD(sc_log_path(archive->log)), sc_store_url(archive->store));
+	return sc_holdings_refuse(archive, SC_E_NOLOG, SC_CAUSE_ARCHIVE_MISSING, err);
+}
+
+static int finish(struct sc_archive *archive, int rc, struct sc_archive **ret_archive)
+{
+	if (rc < 0)
+		sc_archive_close(archive);
+	else
+		*ret_archive = archive;
+	return rc;
+}
+
+int sc_archive_open_only(struct sc_log *log, const char *url, const char *name,
+			 const struct sc_store_settings *settings, unsigned how,
+			 struct sc_archive **ret_archive, struct sc_err *err)
+{
+	struct sc_archive *archive;
+	bool replaces_record;
+	int rc;
+
+	if (sc_store_is_web(url) && !(how & SC_ARCHIVE_DRY && how & SC_ARCHIVE_OBSERVE)) {
+		sc_err_set(err, SC_E_USAGE, TRIED, "http and https are read-only");
+		sc_err_next(err, "specify a directory or s3://BUCKET/PREFIX");
+		return SC_E_USAGE;
+	}
+	if (!strcmp(name, sc_log_name(log)) &&
+	    sc_replica_check_name(sc_log_path(log), &sc_settings_of(log)->replica, TRIED, err) < 0)
+		return SC_E_CONFIG;
+	archive = sc_calloc(1, sizeof(*archive));
+	if (!archive)
+		return sc_err_nomem(err, TRIED);
+	archive->role = how & SC_ARCHIVE_DRY ? SC_ROLE_DRY_OWNER : SC_ROLE_OWNER;
+	if (how & SC_ARCHIVE_UNCHECKED)
+		archive->role = SC_ROLE_TABLE_WRITER;
+	archive->view.lists_all = how & SC_ARCHIVE_ALL_PAGES;
+	archive->starts_anew = how & SC_ARCHIVE_NEW;
+	archive->accepts_loss = how & SC_ARCHIVE_ACCEPT_LOSS;
+	rc = sc_archive_begin(archive, log, url, name, settings, err);
+	if (rc == 0)
+		rc = sc_archive_check_apart(archive, err);
+	if (rc == 0)
+		rc = sc_archive_load_record(archive, log, err);
+	replaces_record = rc == SC_E_DATA && how & (SC_ARCHIVE_NO_RECORD | SC_ARCHIVE_NEW);
+	if (replaces_record) {
+		sc_archive_record_done(&archive->record);
+		archive->relocated = false;
+		rc = 0;
+	}
+	if (rc == 0 && archive->relocated)
+		rc = relocate(archive, err);
+	if (rc == 0)
+		rc = list(archive, how, err);
+	if (rc == 0 && replaces_record && !archive->epoch.epoch) {
+		if (archive->starts_anew)
+			warn_of_unknown_archive(archive);
+		else
+			rc = check_not_empty(archive, err);
+	}
+	return finish(archive, rc, ret_archive);
+}
+
+int sc_archive_warn_of_holes(const struct sc_archive *archive, const char *action,
+			     struct sc_offsets left, struct sc_err *err)
+{
+	struct sc_hole *holes = NULL;
+	size_t count = 0;
+	const int rc = sc_hole_list(archive->log, &holes, &count, err);
+
+	for (size_t i = 0; rc == 0 && i < count; i++) {
+		const uint64_t first = MAX(holes[i].first, left.first);
+		const uint64_t last = MIN(holes[i].next, left.next) - 1;
+		struct sc_err warning;
+
+		if (first > last)
+			continue;
+		sc_err_set(&warning, SC_E_PARTIAL, action,
+			   "it cannot read rows %" PRIu64 " to %" PRIu64
+			   ", and the former archive, '%s', may have their only copy",
+			   first, last, archive->record.url);
+		sc_log_err(archive->log, &warning);
+		sc_err_range(&warning, first, last);
+		archive->warn(&warning);
+	}
+	free(holes);
+	return rc;
+}
+
+/* Names the rows that a new archive cannot get from the log. Uploads report any other damage. */
+static int warn_of_rows_left(const struct sc_archive *archive, struct sc_err *err)
+{
+	const char *action = "starting a new archive for";
+	const struct sc_archive_record *record = &archive->record;
+	/* A replica may know the former archive only from its store. */
+	const bool had_rows = record->end || record->held.count ||
+			      sc_archive_status_shipped(archive) ||
+			      (record->shared_epoch && !record->epoch);
+	/* Its trim may also rely on another copy's uploads, and does not record them. */
+	const bool may_have_rows = had_rows || (sc_log_store(archive->log) && record->epoch &&
+						!record->pending);
+	struct sc_log_state state;
+	struct sc_err warning;
+	int rc;
+
+	if (!may_have_rows)
+		return 0;
+	rc = sc_log_state(archive->log, &state, err);
+	if (rc < 0)
+		return rc;
+	if (state.rows_before) {
+		sc_err_set(&warning, SC_E_PARTIAL, action,
+			   "its rows below offset %" PRIu64 " %s only in the former one, '%s'",
+			   state.floor, had_rows ? "are" : "may be", record->url);
+		sc_log_err(archive->log, &warning);
+		archive->warn(&warning);
+	}
+	if (!had_rows)
+		return 0;
+	return sc_archive_warn_of_holes(archive, action, (struct sc_offsets){ 1, UINT64_MAX }, err);
+}
+
+/* The log gives up its recorded archive. */
+static int start_over(struct sc_archive *archive, struct sc_err *err)
+{
+	struct sc_archive_record *record = &archive->record;
+	const int rc = warn_of_rows_left(archive, err);
+
+	record->url[0] = record->owner[0] = 0;
+	record->start = record->expiring = 0;
+	record->end = record->held.count = record->lost.count = archive->unseen.count = 0;
+	archive->relocated = false;
+	return rc;
+}
+
+static int claim_empty(struct sc_archive *archive, unsigned how, struct sc_err *err)
+{
+	int rc = how & SC_ARCHIVE_NEW || (archive->record.pending && !archive->record.end)
+			 ? start_over(archive, err)
+			 : sc_holdings_check_present(archive, err);
+
+	archive->role = sc_archive_is_dry(archive) ? SC_ROLE_DRY_OWNER : SC_ROLE_OWNER;
+	archive->tail_bytes = 0;
+	if (rc == 0)
+		rc = sc_holdings_confirm(archive, true, err);
+	if (rc < 0 || sc_archive_is_dry(archive))
+		return rc;
+	rc = sc_store_check_conditions(sc_archive_writable(archive), archive->prefix, err);
+	/* Readers of a log with deleted rows open its archive as soon as the claim records it. */
+	if (rc == 0 && sc_settings_of(archive->log)->floor.rows)
+		rc = sc_archive_create_settings(archive, err);
+	if (rc == 0)
+		rc = sc_archive_take_over(archive, err);
+	return rc == SC_E_BUSY ? sc_archive_fence(archive, err) : rc; /* names the winner */
+}
+
+static int admit_observer(struct sc_archive *archive, struct sc_err *err)
+{
+	struct sc_archive_record *record = &archive->record;
+	const struct sc_ranges *held = &record->held;
+	int rc = 0;
+
+	if (archive->epoch.epoch < archive->least_epoch)
+		return sc_holdings_refuse_other(archive, &archive->epoch, err);
+	if (!sc_archive_observes(archive)) {
+		sc_archive_observe(archive);
+		rc = sc_archive_refresh(archive, err);
+	}
+	archive->unsaved = record->epoch || !record->owner[0];
+	if (!record->owner[0])
+		sc_uuid(record->owner); /* a name that owns nothing */
+	record->epoch = 0;
+	record->pending = false;
+	if (rc == 0)
+		rc = sc_archive_widen(archive, held->count ? held->items[held->count - 1].next : 0,
+				      err);
+	return rc < 0 ? rc : sc_holdings_confirm(archive, false, err);
+}
+
+static int admit(struct sc_archive *archive, unsigned how, struct sc_err *err)
+{
+	struct sc_archive_record *record = &archive->record;
+	bool is_owner = strcmp(archive->epoch.owner, record->owner) == 0;
+	int rc;
+
+	if (!archive->epoch.epoch)
+		return claim_empty(archive, how, err);
+	if (may_observe(archive, how) && (!is_owner || sc_archive_observes(archive)) &&
+	    !strcmp(archive->epoch.stream_id, archive->stream_id))
+		return admit_observer(archive, err);
+	rc = sc_archive_fence(archive, err);
+	if (rc == SC_E_NOAUTH && !is_owner)
+		sc_holdings_advise_loser(archive, err);
+	if (rc == 0 && !(how & SC_ARCHIVE_UNCHECKED))
+		rc = sc_holdings_confirm(archive, false, err);
+	if (rc == 0)
+		sc_holdings_warn_if_unmatched(archive);
+	if (rc < 0 || sc_archive_is_dry(archive) || !(archive->relocated || record->pending))
+		return rc;
+	record->pending = false;
+	return sc_holdings_write(archive, err);
+}
+
+int sc_archive_open_log(struct sc_log *log, const char *url,
+			const struct sc_store_settings *settings, unsigned how,
+			struct sc_archive **ret_archive, struct sc_err *err)
+{
+	struct sc_archive *archive = NULL;
+	int rc = sc_archive_open_only(log, url, sc_log_name(log), settings, how, &archive, err);
+
+	if (archive)
+		rc = admit(archive, how, err);
+	if (archive && rc == 0 && !sc_archive_is_dry(archive) && !sc_archive_observes(archive))
+		sc_archive_sweep(archive);
+	if (rc < 0 && rc != SC_E_USAGE && !(how & SC_ARCHIVE_DRY))
+		sc_archive_status_fail_first(log);
+	return finish(archive, rc, ret_archive);
+}
+
+int sc_archive_open_owned(struct sc_log *log, const struct sc_store_settings *settings,
+			  unsigned how, struct sc_archive **ret_archive, struct sc_err *err)
+{
+	struct sc_archive_record record = { .epoch = 0 };
+	struct sc_archive *archive = NULL;
+	int rc = sc_archive_record_read(log, &record, err);
+
+	if (rc == 0 && record.url[0]) {
+		rc = sc_archive_open_only(log, SC_RECORD_DIRECTORY(&record),
+					  sc_archive_record_name(&record), settings, how, &archive,
+					  err);
+	}
+	/* A renamed log cannot be told from a copy of one that still writes there. */
+	if (archive && !sc_archive_observes(archive) && record.epoch &&
+	    strcmp(sc_archive_record_name(&record), sc_log_name(log)) != 0)
+		rc = sc_holdings_refuse_renamed(archive, err);
+	else if (archive)
+		rc = admit(archive, how, err);
+	sc_archive_record_done(&record);
+	return finish(archive, rc, ret_archive);
+}
+
+int sc_archive_open_recorded(struct sc_log *log, const struct sc_store_settings *settings,
+			     unsigned how, struct sc_archive **ret_archive, struct sc_err *err)
+{
+	int rc = sc_archive_open_owned(log, settings, how, ret_archive, err);
+
+	/* The command line names no archive, so the message has to say why one is needed. */
+	if (rc < 0 && err)
+		sc_err_next(
+			err,
+			"the log is archived, so no rows are removed without --drop-unarchived%s%s",
+			err->next[0] ? "; " : "", sc_err_advice(err));
+	if (rc >= 0 && *ret_archive && !sc_archive_is_dry(*ret_archive) &&
+	    !sc_archive_observes(*ret_archive))
+		sc_archive_sweep(*ret_archive);
+	return rc;
+}

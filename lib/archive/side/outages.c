@@ -1,0 +1,150 @@
+/* archive/side/outages.c: the archive's copy of a log's outages (log/report/outages.h). */
+#include <xxhash.h>
+
+#include "archive/owner/owner_internal.h"
+#include "archive/side/refused.h"
+#include "log/report/outages.h"
+#include "log/report/side.h"
+#include "log/stored.h"
+
+int sc_archive_outages_fetch(struct sc_archive *archive, struct sc_err *err)
+{
+	struct sc_bytes text = SC_OUTAGES_TEXT;
+	int rc = sc_archive_outages_get(archive, &text, err);
+
+	if (rc < 0 && err && sc_damage_caused(err))
+		sc_err_next(err, "replace it with an intact copy, or delete it to continue without "
+				 "the record of outages and losses");
+	if (rc == 0 && text.len)
+		rc = sc_outages_merge(archive->log, &text, err);
+	sc_bytes_done(&text);
+	return rc;
+}
+
+static uint64_t hash_of(const struct sc_bytes *text)
+{
+	return text->len ? XXH3_64bits(text->data, text->len) : 0;
+}
+
+static int exchange(struct sc_archive *archive, bool has_own, struct sc_bytes *text,
+		    struct sc_err *err)
+{
+	int rc = sc_archive_outages_get(archive, text, err);
+	uint64_t archived = hash_of(text);
+
+	if (rc == SC_E_DATA && has_own && sc_err_has_cause(err, SC_CAUSE_DAMAGED)) {
+		sc_err_next(err, "replacing it with the log's copy");
+		archive->warn(err);
+		rc = 0;
+	}
+	if (rc == 0 && (has_own || text->len))
+		rc = sc_outages_merge(archive->log, text, err);
+	if (rc < 0 || hash_of(text) == archived)
+		return rc;
+	return sc_archive_put(archive, SC_OUTAGES_FILE, text, err);
+}
+
+/* *GIVEN is the hash of the file as it was last exchanged. */
+static int sync_outages(struct sc_archive *archive, bool force, uint32_t *given, struct sc_err *err)
+{
+	struct sc_bytes text = SC_OUTAGES_TEXT, own = text;
+	struct sc_err damage;
+	int rc = sc_outages_load(archive->log, &own, err);
+	const uint32_t before = hash_of(&own) >> 32;
+
+	if (rc == 0 && (force || before != *given)) {
+		rc = exchange(archive, own.len > 0, &text, err);
+		if (rc == 0)
+			rc = sc_outages_load(archive->log, &own, err);
+		if (rc == 0)
+			*given = hash_of(&text) >> 32;
+		if (rc == 0 && sc_outages_check(archive->log, sc_bytes_span(&own), &damage) < 0) {
+			*given = before; /* the copies will differ until the operator acts */
+			archive->warn(&damage);
+		}
+	}
+	sc_bytes_done(&text);
+	sc_bytes_done(&own);
+	return rc;
+}
+
+/* *GIVEN is the stamp of the files as they were last uploaded. While pieces wait, new rows outdate it. */
+static int sync_refused(struct sc_archive *archive, bool force, bool verify, uint32_t *given,
+			struct sc_err *err)
+{
+	const uint32_t stamp = (uint32_t)sc_side_files_stamp(archive->log);
+	uint32_t waiting;
+	int rc;
+
+	waiting = (uint32_t)XXH3_64bits_withSeed(&stamp, sizeof(stamp),
+						 sc_archive_state(archive).last_offset);
+	if (!force && (*given == stamp || *given == waiting))
+		return 0;
+	rc = sc_archive_refused_sync(archive, verify, err);
+	/* After a failure, no stamp matches. */
+	*given = rc < 0 ? ~stamp : rc == 1 ? waiting : stamp;
+	return rc < 0 ? rc : 0;
+}
+
+static uint64_t count_skipped(const struct sc_archive_epoch *epoch, const struct sc_page *page)
+{
+	uint64_t skipped = 0;
+
+	for (size_t i = 0; i < epoch->burn_count; i++) {
+		const struct sc_archive_burn *burn = &epoch->burns[i];
+
+		if (burn->first > page->first && burn->next <= page->last)
+			skipped += burn->next - burn->first;
+	}
+	return skipped;
+}
+
+/* Whether the segments have an offset gap that no take-over has skipped. */
+static bool may_have_hole(const struct sc_archive *archive)
+{
+	for (size_t i = 0; i < archive->pages.count; i++) {
+		const struct sc_page *page = &archive->pages.items[i];
+		const uint64_t absent = page->last + 1 - page->first - page->offsets;
+
+		if (absent && absent != count_skipped(&archive->epoch, page))
+			return true;
+	}
+	for (size_t i = 1; i < archive->count; i++) {
+		const uint64_t next = archive->items[i - 1].last + 1;
+
+		if (sc_archive_past(&archive->epoch, next) < archive->items[i].first)
+			return true;
+	}
+	return false;
+}
+
+int sc_archive_sides_sync(struct sc_archive *archive, bool verify, struct sc_err *err)
+{
+	/* The log may be an older copy of the owner, which has given rows up since. */
+	const bool may_lack_loss = !archive->outages_synced && may_have_hole(archive);
+	char place[SC_ARCHIVE_URL_SIZE + 24];
+	uint32_t outages, refused;
+	uint64_t saved, now;
+	bool force;
+	int stored, rc;
+
+	if (archive->role != SC_ROLE_OWNER)
+		return 0;
+	snprintf(place, sizeof(place), "%llu %s", (unsigned long long)archive->epoch.epoch,
+		 archive->url);
+	stored = sc_stored_read_numbers(archive->log, SC_SIDES_STATE, place, &saved, 1);
+	outages = saved >> 32;
+	refused = (uint32_t)saved;
+	force = verify || stored < 0 || stored == SC_STORED_DAMAGED;
+	rc = sync_outages(archive, force || may_lack_loss, &outages, err);
+	if (rc < 0)
+		return rc;
+	archive->outages_synced = true;
+	/* A log that was ever captured to, or has a former owner, may have messages there. */
+	force |= stored == SC_STORED_ABSENT && (outages || archive->epoch.epoch > 1);
+	rc = sync_refused(archive, force, verify, &refused, err);
+	now = (uint64_t)outages << 32 | refused;
+	if (now != saved || (force && stored != SC_STORED_VALID))
+		sc_stored_write_numbers(archive->log, SC_SIDES_STATE, place, &now, 1);
+	return rc;
+}
