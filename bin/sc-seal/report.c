@@ -150,7 +150,7 @@ static void report_say(const struct sc_round *r, const struct sc_round_step *d)
 /* What is in the archive and counts for nothing, with -v. */
 static void report_late(const struct sc_round *r)
 {
-	const struct sc_archive_state state = sc_archive_state(r->target->archive);
+	const struct sc_archive_state state = sc_archive_state(sc_archive_of(r->target->archiver));
 
 	if (!state.late || r->o->dry_run || !sc_says(SC_INFO))
 		return;
@@ -517,8 +517,8 @@ static void put_archive(const struct sc_round *r, struct sc_jsonw *w)
 {
 	struct sc_archive_state state = { .late = 0 };
 
-	if (r->target->archive)
-		state = sc_archive_state(r->target->archive);
+	if (r->target->archiver)
+		state = sc_archive_state(sc_archive_of(r->target->archiver));
 	put_seizure(r, w);
 	put_acts(r, SC_ROUND_UPLOADED, "uploaded", w);
 	put_acts(r, SC_ROUND_FOUND, "verified", w);
@@ -543,7 +543,7 @@ static void put_json(const struct sc_round *r, const struct sc_err *err, struct 
 	put_acts(r, SC_SEAL_COMPACTED, "compacted", w);
 	put_acts(r, SC_SEAL_REMOVED, "removed", w);
 	put_repairs(r, w);
-	if (!r->local && (r->o->archive || r->target->archive))
+	if (!r->local && (r->o->archive || r->target->archiver))
 		put_archive(r, w);
 	if (r->target->log) {
 		put_kept(r, w);

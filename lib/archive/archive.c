@@ -103,7 +103,7 @@ void sc_archive_note_bad(struct sc_archive *archive, enum sc_archive_file file,
 
 	archive->files[file] = SC_FILE_BAD;
 	/* The owner reports it once it is repaired. */
-	if (!is_news || archive->role == SC_ROLE_OWNER)
+	if (!is_news || sc_archive_owns(archive))
 		return;
 	if (file != SC_FILE_PAGES) /* a routine run reads only some of those */
 		sc_err_next(&warning,
@@ -287,7 +287,7 @@ static int read_named(struct sc_archive *archive, bool partial, struct sc_archiv
 		return sc_archive_pass(rc, &why, err);
 	/* It first appears after the first upload, so only the owner can miss it. */
 	if (rc == SC_E_DATA ||
-	    (archive->role == SC_ROLE_OWNER && archive->record.end && !archive->starts_anew))
+	    (sc_archive_owns(archive) && archive->record.end && !archive->starts_anew))
 		sc_archive_note_bad(archive, SC_FILE_LIST, &why);
 	found->named.count = found->pages.count = 0;
 	found->no_list = true;
@@ -410,11 +410,11 @@ static bool needs_all_pages(const struct sc_archive_found *found,
 
 	if (!found->pages.present || archive->view.lists_all)
 		return false;
-	if (lost && archive->role == SC_ROLE_OWNER)
+	if (lost && sc_archive_owns(archive))
 		return true; /* its cause may have hit other pages too */
 	if (segments->count && segments->items[segments->count - 1].folded)
 		return true; /* no segment of the head is left */
-	if (archive->role == SC_ROLE_OWNER && found->pages.floor != epoch->floor)
+	if (sc_archive_owns(archive) && found->pages.floor != epoch->floor)
 		return true; /* an expiry was interrupted */
 	/* A writer relies only on pages that it has published, at this location. */
 	return sc_archive_is_writer(archive) &&
@@ -514,7 +514,6 @@ static int refresh_once(struct sc_archive *archive, bool partial, struct sc_err 
 		archive->fixes_current = archive->outdated = false;
 		sc_archive_mark_resized(archive, &found.named);
 		set_extent(archive, &found);
-		archive->shipped_next = archive->sealed_seen = 0;
 	} else {
 		free(found.pages.items);
 		free(segments.items);
@@ -551,7 +550,7 @@ int sc_archive_refresh_cached(struct sc_archive *archive, struct sc_err *err)
 
 void sc_archive_observe(struct sc_archive *archive)
 {
-	archive->role = sc_archive_is_dry(archive) ? SC_ROLE_DRY_OBSERVER : SC_ROLE_OBSERVER;
+	archive->role = SC_ROLE_OBSERVER;
 	archive->tail_bytes = TAIL_MIN;
 }
 
@@ -658,8 +657,6 @@ void sc_archive_done(struct sc_archive *archive)
 	free(archive->pages.items);
 	sc_ranges_done(&archive->view.wanted);
 	sc_ranges_done(&archive->suspects);
-	sc_ranges_done(&archive->verified);
-	sc_ranges_done(&archive->uploaded);
 	sc_archive_record_done(&archive->record);
 }
 

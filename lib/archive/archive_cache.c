@@ -142,6 +142,6 @@ void sc_archive_cache_drop(struct sc_archive *archive)
 
 	archive->list_etag[0] = 0;
 	sc_log_file(archive->log, path, SC_ARCHIVE_CACHE);
-	if (!sc_archive_is_dry(archive) && !sc_archive_restores(archive) && access(path, F_OK) == 0)
+	if (!archive->dry && !sc_archive_restores(archive) && access(path, F_OK) == 0)
 		sc_sys_unlink(path);
 }

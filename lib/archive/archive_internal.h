@@ -23,20 +23,17 @@
 #include "log/seal/damage.h"
 #include "log/times.h"
 #include "store/decay.h"
+
 /* The objects that describe an archive. */
 enum sc_archive_file { SC_FILE_LOG, SC_FILE_LOG_COPY, SC_FILE_EPOCH, SC_FILE_LIST, SC_FILE_PAGES, SC_FILES };
 
-/* What a handle is to the archive, and so what it may change. */
+/* For whom the archive is listed. The right to write is a type: struct sc_archiver. */
 enum sc_archive_role {
-	SC_ROLE_READER,       /* it has no log, and changes nothing */
-	SC_ROLE_OWNER,        /* of the log that owns the archive or is claiming it; changes both */
-	SC_ROLE_DEPOSED,      /* an owner that has found another log's claim */
-	SC_ROLE_OBSERVER,     /* of another copy of that log; changes only its own log's record */
-	SC_ROLE_DRY_OWNER,    /* these two look as an owner and an observer do, and change nothing */
-	SC_ROLE_DRY_OBSERVER,
-	SC_ROLE_TABLE_WRITER, /* a dry owner, except that it changes the archive's table */
-	SC_ROLE_RESTORER,     /* an owner whose log is still being built */
-	SC_ROLE_COPIER,       /* the same without a claim; changes only the new log */
+	SC_ROLE_READER,   /* no log */
+	SC_ROLE_OWNER,    /* the log that owns the archive or is claiming it */
+	SC_ROLE_DEPOSED,  /* an owner that has found another log's claim */
+	SC_ROLE_OBSERVER, /* another copy of that log */
+	SC_ROLE_RESTORER, /* a log that is still being built */
 };
 
 /*
@@ -50,10 +47,10 @@ enum sc_archive_role {
 struct sc_pages_view {
 	struct sc_ranges wanted;
 	bool lists_all;
+	bool names_all; /* the entries of the others are read too, without a listing */
 };
 
 struct sc_archive {
-	enum sc_archive_role role;
 	struct sc_store *store;
 	char *url;                /* of the archive, to show: the store's and the prefix */
 	char prefix[NAME_MAX + 2]; /* of every key: empty, or the log's name and a slash */
@@ -61,64 +58,47 @@ struct sc_archive {
 	void (*warn)(const struct sc_err *err); /* never NULL */
 	struct sc_store_watch *watch; /* of the store's settings; may be NULL */
 	bool can_list;
+	/* the listing */
 	struct sc_archive_epoch epoch;
 	struct sc_archive_item *items; /* by first; none is covered by another */
 	size_t count, cap;
 	struct sc_archive_items ships; /* what came of the journals */
-	bool strays;              /* objects among these were seen that count for nothing */
+	struct sc_archive_items late; /* segments of machines that were replaced, which count for nothing */
 	struct sc_archive_items unseen; /* lost rows; a reader also has them among its items */
 	struct sc_archive_item recalled; /* for a reader: lost rows of which only its log knows */
-	int64_t checked_us;       /* when every object, or the daily share of them, was last listed */
-	bool was_checked;         /* in an earlier round, so its listing may be up to a day old */
-	uint64_t check_from;      /* where the next share begins */
-	uint64_t pending;         /* for the head that is being published */
+	uint64_t listed_next;     /* above all rows that list.json names */
+	bool no_list;             /* list.json was missing or corrupt at the last listing */
 	uint64_t listings;        /* how often ITEMS was replaced */
 	struct sc_pages pages;    /* as last read or published */
 	struct sc_pages_view view;
-	bool no_list;             /* list.json was missing or corrupt at the last listing */
-	uint64_t listed_next;     /* above all rows that list.json names */
-	struct sc_archive_items late; /* segments of machines that were replaced, which count for nothing */
+	struct sc_pair_list time_fixes; /* of its log.json, for a reader */
+	bool fixes_current;       /* they were read since the last listing */
+	/* A reader lists old segments only when it needs them. */
+	size_t tail_bytes;        /* how much of the end of list.json it reads; 0: all */
+	uint64_t window;          /* below this offset only items[0] is known; 0: all are */
 	/* damage */
 	enum sc_file_state { SC_FILE_SOUND, SC_FILE_BAD, SC_FILE_REWRITTEN } files[SC_FILES];
 	struct sc_ranges suspects; /* offsets at which a read has failed, and that are not verified yet */
 	struct sc_archive_items damaged; /* verified to be; an owner lists these segments as lost */
 	bool outdated;            /* ITEMS has a damaged or missing object, and must be listed again */
-	struct sc_ranges verified; /* rows whose copy was read back since the last sc_archive_check */
-	struct sc_ranges uploaded; /* those that were uploaded since then, from an intact file */
-	bool changed;             /* by another process, as an unfolding has shown; see sc_holdings_recheck */
+	/* the log for which it is listed; all zero for a reader, except `fork` */
+	enum sc_archive_role role;
+	bool dry;                 /* not even the log's own records are changed */
+	struct sc_log *log;
+	struct sc_archive_record record;
+	bool relocated;           /* the record has another URL */
+	bool starts_anew;         /* an empty location may replace the recorded archive */
 	uint64_t fork;            /* from here on its rows are not those of the log; 0: all are */
-	bool is_unmatched;        /* the last comparison could not show any of its rows to be the log's */
-	/* A reader lists old segments only when it needs them. */
-	size_t tail_bytes;        /* how much of the end of list.json it reads; 0: all */
-	uint64_t window;          /* below this offset only items[0] is known; 0: all are */
-	struct sc_pair_list time_fixes; /* of its log.json, for a reader */
-	bool fixes_current;       /* they were read since the last listing */
-	/* to write */
-	struct sc_log *log;       /* NULL for a reader */
+	struct sc_holdings *holdings; /* for archive/compare */
+	/* what a listing tells the owner */
+	bool changed;             /* by another process, as an unfolding has shown; see sc_holdings_recheck */
+	bool strays;              /* pieces were seen that count for nothing */
+	bool expired;             /* objects below the floor are left to delete */
 	bool listed_anew;         /* list.json is not what ITEMS is */
 	char list_etag[SC_STORE_ETAG_SIZE]; /* of list.json as this log wrote it; empty: unknown */
 	uint64_t list_hash;       /* of that text */
-	bool unswept;             /* unfinished uploads are removed before the next segment goes up */
-	bool expired;             /* objects below the floor are left to delete */
-	struct sc_archive_record record;
-	bool relocated;           /* the record has another URL */
-	bool unsaved;             /* the record has changed since it was written */
-	bool outages_synced;      /* since the handle was opened */
-	bool accepts_loss, starts_anew;
-	struct sc_retention retention; /* of its log.json, as last read or written */
-	int64_t retention_us;
-	uint64_t least_epoch;     /* that the recorded archive has reached */
-	int64_t confirmed_us;     /* when it was last compared with the log; 0: that failed */
-	/* shipping */
-	uint64_t log_version;     /* the archive's log.json has this one; 0: not checked yet */
-	uint64_t shipped_next;    /* all rows below are there; 0: to be found out */
-	uint64_t disowned_next;   /* the end of the pieces that this handle's takeover discarded, or 0 */
-	uint64_t crossed_next;    /* the end of the pieces that have the log's rows in other commits, or 0 */
-	uint64_t denied_next;     /* the log's sealed_next when the store last refused to delete pieces */
-	uint64_t sealed_seen;     /* all segments below this offset are held */
-	uint64_t foreseen_next;   /* in a dry run, rows below would be in segments */
-	uint64_t chained;         /* the log's blocks were found to follow the segment that ends there */
-	struct sc_piece piece;    /* the last one that was cut */
+	int64_t checked_us;       /* when every object, or the daily share of them, was last listed */
+	uint64_t check_from;      /* where the next share begins */
 };
 
 /* What a listing found, before it is known what of it counts. */
@@ -134,16 +114,16 @@ struct sc_archive_found {
 	bool no_list;                  /* list.json is missing or corrupt */
 };
 
-static inline bool sc_archive_is_dry(const struct sc_archive *archive)
+/* It is the owner, and this is no dry run. */
+static inline bool sc_archive_owns(const struct sc_archive *archive)
 {
-	return archive->role == SC_ROLE_DRY_OWNER || archive->role == SC_ROLE_DRY_OBSERVER ||
-	       archive->role == SC_ROLE_TABLE_WRITER;
+	return archive->role == SC_ROLE_OWNER && !archive->dry;
 }
 
 /* An observer lists the archive as a reader does. */
 static inline bool sc_archive_observes(const struct sc_archive *archive)
 {
-	return archive->role == SC_ROLE_OBSERVER || archive->role == SC_ROLE_DRY_OBSERVER;
+	return archive->role == SC_ROLE_OBSERVER;
 }
 
 static inline bool sc_archive_is_writer(const struct sc_archive *archive)
@@ -154,7 +134,7 @@ static inline bool sc_archive_is_writer(const struct sc_archive *archive)
 /* Its log cannot be read yet. */
 static inline bool sc_archive_restores(const struct sc_archive *archive)
 {
-	return archive->role == SC_ROLE_RESTORER || archive->role == SC_ROLE_COPIER;
+	return archive->role == SC_ROLE_RESTORER;
 }
 
 static inline struct sc_join_facts sc_archive_facts(const struct sc_archive *archive)
@@ -172,7 +152,7 @@ struct sc_forecast;
 /* Opens the store; URL is the archive's, or that of the folder where NAME is an archive. */
 int sc_archive_connect(struct sc_archive *archive, const char *url, const char *name,
 		       const struct sc_store_settings *settings, struct sc_err *err);
-void sc_archive_ignore(const struct sc_err *warning);
+void sc_archive_ignore(const struct sc_err *warning); /* the default `warn` */
 /* sc_err_on for the object KEY. */
 void sc_archive_err(const struct sc_archive *archive, const char *key, struct sc_err *err);
 /* Returns RC. If that is an error, it copies WHY to ERR, which may be NULL. */
@@ -265,6 +245,7 @@ int sc_archive_list_range(const struct sc_archive *archive, uint64_t first, uint
 			  struct sc_archive_items *into, struct sc_err *err);
 /* The same for all in journal/, including those that count for nothing. */
 int sc_archive_list_pieces(const struct sc_archive *archive, struct sc_archive_items *into, struct sc_err *err);
+/* sc_store_list for a DIRECTORY of the archive. */
 int sc_archive_each(const struct sc_archive *archive, const char *directory, sc_store_each *each, void *arg,
 		    struct sc_err *err);
 /* The end of the pieces that follow one another without a hole from OFFSET on. */
@@ -327,7 +308,7 @@ struct sc_archive_stored {
 };
 /* NAME is that file or its copy. */
 int sc_archive_read_copy(struct sc_archive *archive, const char *name, struct sc_archive_stored *s,
-		    struct sc_store_info *ret_info, struct sc_err *err);
+			 struct sc_store_info *ret_info, struct sc_err *err);
 /* The caller releases s->text in any case. An error is that of log.json. */
 int sc_archive_read_stored(struct sc_archive *archive, struct sc_archive_stored *s, struct sc_err *err);
 

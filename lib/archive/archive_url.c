@@ -172,10 +172,9 @@ int sc_archive_note_read(struct sc_log *log, struct sc_archive_note *note, struc
 	if (!sc_archive_note_is_stale(log, note)) /* also when it is no good: that is told once */
 		return 0;
 	rc = sc_archive_record_read(log, &record, err);
-	if (rc == 0 && record.url[0]) {
+	if (rc == 0 && record.url[0])
 		rc = sc_archive_url(SC_RECORD_DIRECTORY(&record), sc_archive_record_name(&record),
 				    &url, &shown, err);
-	}
 	if (rc == 0 && strcmp(url.len ? url.data : "", note->url ? note->url : "") != 0) {
 		free(note->url);
 		note->url = url.len ? sc_span_dup(sc_bytes_span(&url)) : NULL;

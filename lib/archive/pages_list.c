@@ -194,9 +194,8 @@ static int pass_page(struct sc_archive *archive, struct sc_page *page,
 						.last_us = page->last_us,
 						.folded = true };
 	size_t from = found->named.count;
-	int rc = archive->role == SC_ROLE_TABLE_WRITER
-			 ? read_page(archive, page, found, err)
-			 : sc_archive_append(&found->named, &folded, err);
+	int rc = archive->view.names_all ? read_page(archive, page, found, err)
+					 : sc_archive_append(&found->named, &folded, err);
 
 	if (rc != 0)
 		return rc;

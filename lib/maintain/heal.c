@@ -118,13 +118,13 @@ static int repair(struct sc_round *r, uint64_t offset, uint64_t *end, const stru
 	uint64_t first = why->first ? why->first : offset;
 	uint64_t last = why->first ? why->last : next - 1;
 	struct sc_log_state state;
-	struct sc_archive *archive = NULL;
+	struct sc_archiver *archiver = NULL;
 	struct sc_err failure;
 	int rc;
 
 	/* The archive step reports a failure to open it. */
-	(void)sc_round_open_archive(r, &archive, &failure);
-	rc = repair_file(r, archive, offset, &failure);
+	(void)sc_round_open_archive(r, &archiver, &failure);
+	rc = repair_file(r, sc_archive_of(archiver), offset, &failure);
 	if (rc == 1 && (rc = sc_log_state(r->target->log, &state, &failure)) == 0) {
 		next = state.sealed_next; /* the journal after the hole was repaired too */
 		last = next - 1;
@@ -506,7 +506,7 @@ static int accept_unexplained(const struct sc_log *log, struct sc_err *err)
 	return rc;
 }
 
-int sc_heal_settle_archive(struct sc_round *r, struct sc_archive *archive,
+int sc_heal_settle_archive(struct sc_round *r, struct sc_archiver *archiver,
 			   const struct sc_archive_options *options, struct sc_err *err)
 {
 	struct sc_damage *damage = &r->target->damage;
@@ -516,24 +516,24 @@ int sc_heal_settle_archive(struct sc_round *r, struct sc_archive *archive,
 
 	if (!heals(r) || sc_round_stopped(r))
 		return 0;
-	if (!r->shared && (is_free(archive) || r->o->check_archive || begins_pass))
-		rc = sc_archive_verify_settings(archive, err);
+	if (!r->shared && (is_free(sc_archive_of(archiver)) || r->o->check_archive || begins_pass))
+		rc = sc_archive_verify_settings(archiver, err);
 	if (r->shared && (r->o->scrub_ms == 0 || found->count))
-		rc = sc_archive_losses_learn(archive, err);
+		rc = sc_archive_losses_learn(sc_archive_of(archiver), err);
 	if (rc >= 0 && sc_round_accepts_loss(r))
 		rc = accept_unexplained(r->target->log, err);
 	if (rc >= 0 && r->o->scrub_ms == 0)
-		rc = repair_table_record(r, archive, err);
+		rc = repair_table_record(r, sc_archive_of(archiver), err);
 	if (rc >= 0 && may_have_news(r))
-		rc = sc_archive_losses_revisit(archive, damage, err);
+		rc = sc_archive_losses_revisit(sc_archive_of(archiver), damage, err);
 	if (rc < 0)
 		return rc;
 	found->count = 0;
-	rc = sc_archive_settle_damage(archive, options, damage, err);
+	rc = sc_archive_settle_damage(archiver, options, damage, err);
 	if (rc < 0 || !found->count || !sc_round_accepts_loss(r))
 		return rc;
 	rc = accept(r, SC_RETAIN_ARCHIVE, err);
-	return rc < 0 ? rc : sc_archive_settle_damage(archive, options, damage, err);
+	return rc < 0 ? rc : sc_archive_settle_damage(archiver, options, damage, err);
 }
 
 /* The start of the advice for these unreadable rows. */
@@ -542,7 +542,8 @@ static const char *other_copies(const struct sc_round *r, uint64_t first, uint64
 	if (sc_log_store(r->target->log))
 		return "if the store or another replica has them, move this replica away and "
 		       "replicate again; otherwise ";
-	if (sc_upkeep_has_rows(r->target->log, r->uploaded ? r->target->archive : NULL, first,
+	if (sc_upkeep_has_rows(r->target->log,
+			       r->uploaded ? sc_archive_of(r->target->archiver) : NULL, first,
 			       last))
 		return "the table still has them as Parquet, which replays cannot use; ";
 	return "no other copy was found; ";

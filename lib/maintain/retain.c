@@ -237,7 +237,7 @@ static int remove_segments(void *arg, uint64_t next, struct sc_err *err)
 
 static int make_plan(struct sc_round *r, struct plan *p, struct sc_err *err)
 {
-	struct sc_archive *archive = r->target->archive ? r->target->archive : r->observed;
+	struct sc_archiver *archiver = r->target->archiver ? r->target->archiver : r->observed;
 	const struct sc_round_segments *l = &p->list;
 	struct sc_removal *removal = &p->removal;
 	/* A round that runs beside a stalled one must not wait for a replica's store. */
@@ -250,7 +250,7 @@ static int make_plan(struct sc_round *r, struct plan *p, struct sc_err *err)
 		return 0;
 	*removal = (struct sc_removal){ .copy = SC_COPY_LOCAL,
 					.log = r->target->log,
-					.archive = r->local ? NULL : archive,
+					.archiver = r->local ? NULL : archiver,
 					.first = l->items[0].first,
 					.drops = may_drop || r->no_archive,
 					.confirmed = &r->confirmed,
@@ -393,7 +393,7 @@ static bool evict_journal(struct sc_round *r, const struct sc_sealed *journal,
 		return false;
 	p.removal = (struct sc_removal){ .copy = SC_COPY_TRIMMED,
 					 .log = r->target->log,
-					 .archive = r->target->archive,
+					 .archiver = r->target->archiver,
 					 .first = MAX(journal->first, state->floor),
 					 .next = journal->next,
 					 .limits = &r->limits,

@@ -57,9 +57,9 @@ void sc_round_target_unlock(struct sc_round_target *t)
 
 void sc_round_target_close(struct sc_round_target *t)
 {
-	sc_archive_close(t->archive);
+	sc_archiver_close(t->archiver);
 	sc_seal_close(t->seal);
-	t->archive = NULL;
+	t->archiver = NULL;
 	sc_log_close(t->log);
 	t->seal = NULL;
 	t->log = NULL;
@@ -204,7 +204,7 @@ static int seal_past_damage(struct sc_round *r, struct sc_err *err)
 	struct sc_log_state state;
 	int rc;
 
-	if (!r->unrepaired.code || !t->archive || sc_round_stopped(r))
+	if (!r->unrepaired.code || !t->archiver || sc_round_stopped(r))
 		return 0;
 	rc = sc_log_state(t->log, &state, err);
 	if (rc < 0 || !sc_ranges_find(&t->damage.found[SC_RETAIN_LOCAL], state.sealed_next) ||
@@ -284,7 +284,7 @@ static void warn_of_limits(const struct sc_round *r)
 	t->warned_us = sc_mono_us();
 	if (r->is_limited_backup)
 		warn_of_backup(r);
-	sc_health_warn_of_limits(t->log, t->archive, r->o->store.warn);
+	sc_health_warn_of_limits(t->log, sc_archive_of(t->archiver), r->o->store.warn);
 }
 
 static int watch_segments(const struct sc_round *r)
@@ -321,14 +321,14 @@ static bool needs_sweep(const struct sc_round *r)
 
 static int run_steps(struct sc_round *r, struct sc_err *err)
 {
-	struct sc_archive *archive;
+	struct sc_archiver *archiver;
 	struct sc_err now = { .code = 0 };
 	int rc = sc_round_read_limits(r, err);
 	int watch_fd;
 
 	read_clock(r);
 	if (r->o->ship_given && r->o->watch && !r->local)
-		(void)sc_round_open_archive(r, &archive, &now); /* reported when its turn comes */
+		(void)sc_round_open_archive(r, &archiver, &now); /* reported when its turn comes */
 	r->hooks->phase(r, "verify");
 	rc = sc_round_keep_first(r, rc, sc_heal_log(r, &now), err, &now);
 	watch_fd = watch_segments(r);
@@ -347,7 +347,7 @@ static int run_steps(struct sc_round *r, struct sc_err *err)
 	rc = sc_round_keep_first(r, rc, sc_heal_finish(r, &now), err, &now);
 	report_clock(r);
 	warn_of_limits(r);
-	sc_archive_close(r->observed);
+	sc_archiver_close(r->observed);
 	r->observed = NULL;
 	sc_ranges_done(&r->suspects);
 	sc_ranges_done(&r->confirmed);
@@ -408,7 +408,8 @@ int sc_round_prepare_tables(const struct sc_round *r, struct sc_upkeep_job *job,
 			    struct sc_upkeep_report *expected, struct sc_err *err)
 {
 	struct sc_upkeep_moment now = { .log = r->target->log,
-					.archive = r->uploaded ? r->target->archive : NULL,
+					.archive = r->uploaded ? sc_archive_of(r->target->archiver)
+							       : NULL,
 					.sealed_next = r->sealed_next,
 					.dry = r->o->dry_run };
 

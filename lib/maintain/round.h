@@ -39,7 +39,7 @@ struct sc_round_target {
 	int *claim_fd;              /* of a watcher, for maintain/claim.h; otherwise NULL */
 	struct sc_log *log;
 	struct sc_seal *seal;
-	struct sc_archive *archive; /* NULL: none was asked for, or it cannot be opened */
+	struct sc_archiver *archiver; /* NULL: none was asked for, or it cannot be opened */
 	uint64_t leftovers;       /* that an earlier round told */
 	int64_t shipped_us;       /* when it was shipped last, on the clock that never goes back */
 	struct sc_round_ships { uint64_t objects, bytes, first, last; } ships; /* not told yet */
@@ -123,7 +123,7 @@ struct sc_round {
 	bool no_archive;          /* none is given, and the log records none */
 	bool lacked_record;       /* at its takeover, so a hole may mean that the archive is an older copy */
 	bool shared;              /* another copy of the log owns the archive, as `view` describes */
-	struct sc_archive *observed; /* that archive, or one that is only verified, while the round runs */
+	struct sc_archiver *observed; /* that archive, or one that is only verified, while the round runs */
 	struct sc_err archive_err; /* why the archive could not be opened; code 0: it has not failed */
 	struct { char url[1024], host[80]; } view;
 	struct sc_ranges confirmed; /* the due rows that have a verified copy there, or have expired there */

@@ -25,7 +25,7 @@ static void on_ship(void *arg, const struct sc_archive_step *step)
 	ships->last = step->last;
 	ships->bytes += step->file_bytes;
 	ships->objects++;
-	sc_archive_status_save(r->target->archive);
+	sc_archive_status_save(sc_archive_of(r->target->archiver));
 	r->hooks->step(r, &d);
 }
 
@@ -48,7 +48,8 @@ static bool was_handed_over(struct sc_round *r)
 {
 	struct sc_round_target *t = r->target;
 
-	return sc_log_store(t->log) && t->archive && sc_archive_state(t->archive).lost_ownership;
+	return sc_log_store(t->log) && t->archiver &&
+	       sc_archive_state(sc_archive_of(t->archiver)).lost_ownership;
 }
 
 /* What is in journals, when it is asked for and due, or NOW. */
@@ -63,7 +64,7 @@ static int ship_run(struct sc_round *r, bool now, struct sc_err *err)
 	struct sc_log_state state;
 	int rc;
 
-	if (!r->o->ship_given || !t->archive || was_handed_over(r))
+	if (!r->o->ship_given || !t->archiver || was_handed_over(r))
 		return 0;
 	if (!now && now_us - t->shipped_us < r->o->ship_ms * 1000)
 		return 0;
@@ -71,7 +72,7 @@ static int ship_run(struct sc_round *r, bool now, struct sc_err *err)
 	rc = sc_log_state(t->log, &state, err);
 	t->shipping = true;
 	if (rc == 0)
-		rc = sc_archive_ship(t->archive, &options, err);
+		rc = sc_archive_ship(t->archiver, &options, err);
 	t->shipping = false;
 	t->shipped_next = rc == 0 ? state.next_offset : 0;
 	/* It could have left a hole. The next round uploads the new segment instead. */
@@ -99,7 +100,7 @@ bool sc_round_has_unshipped(const struct sc_round_target *t)
 {
 	struct sc_log_state state;
 
-	return t->archive &&
+	return t->archiver &&
 	       (sc_log_state(t->log, &state, NULL) < 0 || state.next_offset != t->shipped_next);
 }
 
@@ -146,14 +147,14 @@ static int foresee(struct sc_round *r, struct sc_err *err)
 
 		if (r->done[i].act == SC_SEAL_SEALED ||
 		    (r->done[i].act == SC_SEAL_COMPACTED &&
-		     !sc_archive_holds(r->target->archive, &segment)))
+		     !sc_archive_holds(sc_archive_of(r->target->archiver), &segment)))
 			sc_round_note(r, (struct sc_round_step){ .act = SC_ROUND_UPLOADED,
 								 .segment = segment });
 	}
 	for (size_t i = 0; rc == 0 && i < l.count; i++)
-		rc = sc_archive_foresee(r->target->archive, &l.items[i], err);
+		rc = sc_archive_foresee(r->target->archiver, &l.items[i], err);
 	if (rc == 0)
-		sc_pages_notice_foreseen(r->target->archive);
+		sc_pages_notice_foreseen(sc_archive_of(r->target->archiver));
 	free(l.items);
 	return rc;
 }
@@ -196,7 +197,7 @@ static int seize(struct sc_round *r, bool move, struct sc_err *err)
 		.damage = &t->damage,
 	};
 	rc = (move ? sc_archive_move : sc_archive_seize)(t->log, r->o->archive, &r->o->store,
-							 &t->seizure, &t->archive, err);
+							 &t->seizure, &t->archiver, err);
 	if (rc == 0 && (!move || t->seizure.moved_from[0]))
 		sc_round_note(r, (struct sc_round_step){ .act = SC_ROUND_TAKEN_OVER });
 	return rc;
@@ -208,15 +209,15 @@ static int share_archive(struct sc_round *r, const struct sc_archive_state *stat
 {
 	struct sc_round_target *t = r->target;
 	struct sc_replica_status status = sc_replica_status_read(t->log);
-	struct sc_archive *archive = t->archive;
-	int rc = sc_holdings_save(archive, err);
+	struct sc_archiver *archiver = t->archiver;
+	int rc = sc_holdings_save(sc_archive_of(archiver), err);
 
-	t->archive = NULL;
+	t->archiver = NULL;
 	if (rc < 0 || (r->o->archive && sc_replica_seems_leader(&status))) {
-		sc_archive_close(archive);
+		sc_archiver_close(archiver);
 		return rc < 0 ? rc : seize(r, false, err);
 	}
-	r->observed = archive;
+	r->observed = archiver;
 	r->shared = true;
 	snprintf(r->view.url, sizeof(r->view.url), "%s", state->url);
 	snprintf(r->view.host, sizeof(r->view.host), "%s", state->host);
@@ -234,39 +235,39 @@ static int open_plainly(struct sc_round *r, struct sc_err *err)
 		       (sc_round_accepts_loss(r) ? SC_ARCHIVE_ACCEPT_LOSS : 0) |
 		       (o->new_archive && !t->seized ? SC_ARCHIVE_NEW : 0) |
 		       (may_observe ? SC_ARCHIVE_OBSERVE : 0);
-	int rc = o->archive
-			 ? sc_archive_open_log(t->log, o->archive, &o->store, how, &t->archive, err)
-			 : sc_archive_open_recorded(t->log, &o->store, how, &t->archive, err);
+	int rc = o->archive ? sc_archive_open_log(t->log, o->archive, &o->store, how, &t->archiver,
+						  err)
+			    : sc_archive_open_recorded(t->log, &o->store, how, &t->archiver, err);
 
-	if (rc < 0 || !t->archive)
+	if (rc < 0 || !t->archiver)
 		return rc;
-	state = sc_archive_state(t->archive);
+	state = sc_archive_state(sc_archive_of(t->archiver));
 	return state.observed ? share_archive(r, &state, err) : 0;
 }
 
-int sc_round_open_archive(struct sc_round *r, struct sc_archive **ret_archive, struct sc_err *err)
+int sc_round_open_archive(struct sc_round *r, struct sc_archiver **ret_archive, struct sc_err *err)
 {
 	const struct sc_round_options *o = r->o;
 	struct sc_round_target *t = r->target;
 	int rc = r->archive_err.code;
 
 	if (was_handed_over(r)) {
-		sc_archive_close(t->archive);
-		t->archive = NULL;
+		sc_archiver_close(t->archiver);
+		t->archiver = NULL;
 	}
-	if (rc == 0 && !t->archive && !r->observed) {
+	if (rc == 0 && !t->archiver && !r->observed) {
 		rc = o->archive && !t->seized && (o->take_over || o->move_archive)
 			     ? seize(r, o->move_archive, &r->archive_err)
 			     : open_plainly(r, &r->archive_err);
 		r->archive_err.code = rc;
 		t->seized |= rc == 0;
-		r->no_archive = rc == 0 && !t->archive && !r->observed;
-		if (rc == 0 && o->archive && t->archive)
+		r->no_archive = rc == 0 && !t->archiver && !r->observed;
+		if (rc == 0 && o->archive && t->archiver)
 			r->hooks->archive_opened(r);
 	}
 	if (rc < 0)
 		*err = r->archive_err;
-	*ret_archive = t->archive ? t->archive : r->observed;
+	*ret_archive = t->archiver ? t->archiver : r->observed;
 	return rc;
 }
 
@@ -276,7 +277,7 @@ static int expire(struct sc_round *r, const struct sc_archive_options *options, 
 	int rc = sc_round_read_limits(r, err);
 
 	if (rc == 0 && (keep->age_us || keep->bytes))
-		rc = sc_archive_keep(r->target->archive, keep, options, err);
+		rc = sc_archive_keep(r->target->archiver, keep, options, err);
 	return rc;
 }
 
@@ -298,9 +299,10 @@ static int cut_trimmed(struct sc_round *r, struct sc_err *err)
 	struct sc_log_state state;
 	int rc = sc_log_state(t->log, &state, err);
 
-	if (rc < 0 || r->o->dry_run || !sc_trimmed_is_unarchived(t->archive, &state))
+	if (rc < 0 || r->o->dry_run ||
+	    !sc_trimmed_is_unarchived(sc_archive_of(t->archiver), &state))
 		return rc;
-	if (r->o->ship_given && sc_trimmed_is_in_journal(t->archive, &state)) {
+	if (r->o->ship_given && sc_trimmed_is_in_journal(sc_archive_of(t->archiver), &state)) {
 		r->force = true;
 		rc = sc_round_seal(r, err);
 	}
@@ -336,17 +338,17 @@ static bool expire_for_space(struct sc_round *r, const struct sc_archive_options
 /* On a full disk, expiry may free the space for some uploads, which may make more objects due. */
 static int push(struct sc_round *r, const struct sc_archive_options *options, struct sc_err *err)
 {
-	int rc = sc_archive_push(r->target->archive, options, err);
+	int rc = sc_archive_push(r->target->archiver, options, err);
 
 	if (r->o->dry_run)
 		return rc < 0 ? rc : foresee(r, err);
 	while (rc < 0 && sc_log_no_space(err) && expire_for_space(r, options))
-		rc = sc_archive_push(r->target->archive, options, err);
+		rc = sc_archive_push(r->target->archiver, options, err);
 	return rc;
 }
 
 /* Sets r->confirmed. Retention stops at the first row without a copy, unless it may drop that. */
-static int verify_due(struct sc_round *r, struct sc_archive *archive, struct sc_err *err)
+static int verify_due(struct sc_round *r, struct sc_archiver *archiver, struct sc_err *err)
 {
 	const bool would_upload = r->o->dry_run && !r->observed;
 	uint64_t next = r->due_next;
@@ -356,10 +358,10 @@ static int verify_due(struct sc_round *r, struct sc_archive *archive, struct sc_
 	if (!r->due_next)
 		return 0;
 	if (!would_upload && r->o->drop_unarchived)
-		return sc_gate_survey(archive, SC_COPY_LOCAL, r->due_first, next, &r->confirmed,
+		return sc_gate_survey(archiver, SC_COPY_LOCAL, r->due_first, next, &r->confirmed,
 				      err);
 	if (!would_upload)
-		rc = sc_gate_verify(archive, SC_COPY_LOCAL, r->due_first, next, &next, err);
+		rc = sc_gate_verify(archiver, SC_COPY_LOCAL, r->due_first, next, &next, err);
 	return rc < 0 ? rc : sc_ranges_add(&r->confirmed, r->due_first, next, err);
 }
 
@@ -372,7 +374,7 @@ static bool verify_before_drop(struct sc_round *r, const struct sc_archive_optio
 	struct sc_err why = r->archive_err;
 	int rc = why.code;
 
-	if (r->target->archive || r->observed) /* a repair has opened it */
+	if (r->target->archiver || r->observed) /* a repair has opened it */
 		return false;
 	if (rc == 0)
 		rc = sc_archive_open_owned(r->target->log, &r->o->store,
@@ -389,8 +391,8 @@ static bool verify_before_drop(struct sc_round *r, const struct sc_archive_optio
 	if (rc < 0 ||
 	    !sc_gate_first_spoiled(r->observed, &r->confirmed, r->due_first, r->due_next).first)
 		return true;
-	(void)sc_round_record_damage(r, r->observed);
-	sc_archive_close(r->observed);
+	(void)sc_round_record_damage(r, sc_archive_of(r->observed));
+	sc_archiver_close(r->observed);
 	r->observed = NULL;
 	r->confirmed.count = 0;
 	return false;
@@ -400,20 +402,20 @@ static bool verify_before_drop(struct sc_round *r, const struct sc_archive_optio
 static int follow_up(struct sc_round *r, const struct sc_archive_options *options,
 		     struct sc_err *err)
 {
-	struct sc_archive *archive = r->target->archive;
+	struct sc_archiver *archiver = r->target->archiver;
 	bool again = r->suspects.count;
 	int rc = sc_heal_suspects(r, err);
 
 	if (rc >= 0)
-		rc = sc_archive_verify_suspects(archive, options, err);
+		rc = sc_archive_verify_suspects(sc_archive_of(archiver), options, err);
 	/* The segment replaces the pieces. */
 	if (rc >= 0 && !r->force && !r->o->dry_run &&
-	    sc_archive_needs_seal(archive, r->o->ship_given)) {
+	    sc_archive_needs_seal(archiver, r->o->ship_given)) {
 		again = r->force = true;
 		rc = sc_round_seal(r, err);
 	}
 	if (rc >= 0)
-		rc = sc_archive_relist(archive, err);
+		rc = sc_archive_relist(sc_archive_of(archiver), err);
 	return rc < 0 ? rc : rc || again;
 }
 
@@ -421,12 +423,12 @@ static int follow_up(struct sc_round *r, const struct sc_archive_options *option
 static int exchange(struct sc_round *r, const struct sc_archive_options *options, bool *ret_pushed,
 		    struct sc_err *err)
 {
-	struct sc_archive *archive = r->target->archive;
+	struct sc_archiver *archiver = r->target->archiver;
 	struct sc_err now;
 	int rc = 0, again = 1;
 
 	for (int i = 0; i < ATTEMPTS && again == 1; i++) {
-		(void)sc_round_record_damage(r, archive);
+		(void)sc_round_record_damage(r, sc_archive_of(archiver));
 		rc = cut_trimmed(r, err);
 		if (rc == 0)
 			rc = push(r, options, err);
@@ -436,7 +438,7 @@ static int exchange(struct sc_round *r, const struct sc_archive_options *options
 		/* Trouble with one segment need not keep the older ones here. */
 		if (rc == SC_E_TIMEOUT || rc == SC_E_UNAVAILABLE || sc_round_stopped(r))
 			return rc;
-		rc = sc_round_keep_first(r, rc, verify_due(r, archive, &now), err, &now);
+		rc = sc_round_keep_first(r, rc, verify_due(r, archiver, &now), err, &now);
 		again = rc == 0 || rc == SC_E_DATA || rc == SC_E_NOLOG || *ret_pushed
 				? follow_up(r, options, &now)
 				: 0;
@@ -449,14 +451,15 @@ static int exchange(struct sc_round *r, const struct sc_archive_options *options
 static int sync_owned(struct sc_round *r, const struct sc_archive_options *options,
 		      struct sc_err *err)
 {
-	struct sc_archive *archive = r->target->archive;
+	struct sc_archiver *archiver = r->target->archiver;
+	struct sc_archive *archive = sc_archive_of(archiver);
 	bool accept = sc_round_accepts_loss(r);
 	bool all = r->o->check_archive || accept || r->o->scrub_ms == 0;
 	struct sc_err now;
 	int rc = r->doubts && !all ? sc_archive_has_older_object(archive, err) : 0, later;
 
 	if (rc >= 0)
-		rc = sc_archive_check(archive, r->due_first, r->due_next, all || rc == 1, options,
+		rc = sc_archive_check(archiver, r->due_first, r->due_next, all || rc == 1, options,
 				      err);
 	if (rc == 0)
 		rc = sc_heal_scrub_archive(r, archive, options, err);
@@ -465,17 +468,17 @@ static int sync_owned(struct sc_round *r, const struct sc_archive_options *optio
 	(void)sc_round_record_damage(r, archive);
 	if (!r->uploaded)
 		return rc;
-	later = sc_heal_settle_archive(r, archive, options, &now);
+	later = sc_heal_settle_archive(r, archiver, options, &now);
 	if (later == 0)
 		later = sc_heal_record_losses(r, archive, &now);
 	if (later == 0 && accept)
-		later = sc_archive_report_losses(archive, true, options, &now);
+		later = sc_archive_report_losses(archiver, true, options, &now);
 	else if (later == 0)
-		sc_archive_report_losses(archive, false, options, &r->loss);
+		sc_archive_report_losses(archiver, false, options, &r->loss);
 	if (later == 0)
 		later = sc_holdings_save(archive, &now);
 	if (later == 0)
-		later = sc_archive_sides_sync(archive, all, &now);
+		later = sc_archive_sides_sync(archiver, all, &now);
 	return sc_round_keep_first(r, rc, later, err, &now);
 }
 
@@ -500,23 +503,23 @@ static void warn_of_unaccepted_loss(const struct sc_round *r)
 static int sync_observed(struct sc_round *r, const struct sc_archive_options *options,
 			 struct sc_err *err)
 {
-	struct sc_archive *archive = r->observed;
-	int rc = sc_archive_check(archive, r->due_first, r->due_next, false, options, err);
+	struct sc_archive *archive = sc_archive_of(r->observed);
+	int rc = sc_archive_check(r->observed, r->due_first, r->due_next, false, options, err);
 
 	if (rc == 0)
 		rc = sc_holdings_save(archive, err);
 	if (rc == 0)
 		rc = sc_heal_scrub_archive(r, archive, options, err);
 	if (rc == 0)
-		rc = verify_due(r, archive, err);
+		rc = verify_due(r, r->observed, err);
 	(void)sc_round_record_damage(r, archive);
 	if (rc == 0)
-		rc = sc_heal_settle_archive(r, archive, options, err);
+		rc = sc_heal_settle_archive(r, r->observed, options, err);
 	if (rc == 0 && sc_round_accepts_loss(r))
 		warn_of_unaccepted_loss(r);
 	/* Routine runs leave a missing object to the owner. */
 	if (rc == 0 && r->o->scrub_ms == 0 && sc_archive_lacks_last_copy(archive))
-		sc_archive_report_losses(archive, false, options, &r->loss);
+		sc_archive_report_losses(r->observed, false, options, &r->loss);
 	if (rc == 0)
 		sc_archive_status_save(archive);
 	return rc;
@@ -550,7 +553,7 @@ int sc_round_archive(struct sc_round *r, struct sc_err *err)
 						    .limits = &r->limits,
 						    .damage = &r->target->damage };
 	const struct sc_round_options *o = r->o;
-	struct sc_archive *archive;
+	struct sc_archiver *archiver;
 	struct sc_err now;
 	int rc;
 
@@ -559,25 +562,25 @@ int sc_round_archive(struct sc_round *r, struct sc_err *err)
 	r->hooks->phase(r, "archive");
 	if (o->drop_unarchived && !sc_round_wants_archive(r) && verify_before_drop(r, &options))
 		return 0;
-	rc = sc_round_open_archive(r, &archive, err);
+	rc = sc_round_open_archive(r, &archiver, err);
 	if (r->no_archive && o->ship_given) { /* only sc-serve may omit --archive */
 		sc_err_set(err, SC_E_CONFIG, "cannot ship", "it has no archive");
 		sc_err_on(err, "log", r->target->path);
 		return sc_err_next(
 			err, "start sc-serve with --archive, or run sc-seal once with --archive");
 	}
-	if (r->target->archive)
+	if (r->target->archiver)
 		rc = sync_owned(r, &options, err);
 	if (rc == SC_E_NOAUTH && sc_log_store(r->target->log)) { /* another replica was faster */
 		r->uploaded = false;
 		r->confirmed.count = 0;
 		sc_err_clear(&r->archive_err);
-		(void)sc_round_open_archive(r, &archive, &now);
+		(void)sc_round_open_archive(r, &archiver, &now);
 	}
 	if (r->observed)
 		rc = sync_observed(r, &options, err);
 	/* Trouble with an old segment must not leave the newest rows without a copy. */
-	if (o->ship_given && r->target->archive && !sc_round_stopped(r)) {
+	if (o->ship_given && r->target->archiver && !sc_round_stopped(r)) {
 		int shipped = ship_run(r, true, &now);
 
 		if (shipped < 0) /* so that the next round repairs the journal, or seals past it */
@@ -587,7 +590,7 @@ int sc_round_archive(struct sc_round *r, struct sc_err *err)
 		r->shipped = shipped == 0;
 		rc = sc_round_keep_first(r, rc, shipped, err, &now);
 	}
-	if (r->target->archive)
-		sc_archive_status_save(r->target->archive);
+	if (r->target->archiver)
+		sc_archive_status_save(sc_archive_of(r->target->archiver));
 	return rc == SC_E_TIMEOUT && sc_round_stopped(r) ? 0 : rc;
 }

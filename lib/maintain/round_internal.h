@@ -17,7 +17,7 @@ bool sc_round_accepts_loss(const struct sc_round *r);
 
 /* round_archive.c */
 /* Opens it at most once in a round; without a URL, the one that the log records. NULL if there is none. */
-int sc_round_open_archive(struct sc_round *r, struct sc_archive **ret_archive, struct sc_err *err);
+int sc_round_open_archive(struct sc_round *r, struct sc_archiver **ret_archive, struct sc_err *err);
 /*
  * Records the damage found so far, also by ARCHIVE unless that is NULL, so that no failure or kill loses it.
  * False if that fails, which must not stop a repair. The end of the round writes it again, and reports errors.
@@ -57,7 +57,7 @@ int sc_heal_suspects(struct sc_round *r, struct sc_err *err);
 int sc_heal_scrub_archive(struct sc_round *r, struct sc_archive *archive,
 			  const struct sc_archive_options *options, struct sc_err *err);
 /* After the push: sets the archive's remaining damage. */
-int sc_heal_settle_archive(struct sc_round *r, struct sc_archive *archive,
+int sc_heal_settle_archive(struct sc_round *r, struct sc_archiver *archiver,
 			   const struct sc_archive_options *options, struct sc_err *err);
 /* After that, and before the archive's list forgets what is accepted: updates the record of losses. */
 int sc_heal_record_losses(struct sc_round *r, struct sc_archive *archive, struct sc_err *err);

@@ -26,7 +26,7 @@ struct sc_task {
 	bool has_thread;
 	_Atomic int64_t yield_us; /* since when it should release the log; 0: it need not */
 	atomic_bool overtaken;    /* rows were sealed under the shipment in progress */
-	struct sc_archive *archive; /* once it is abandoned */
+	struct sc_archiver *archiver; /* once it is abandoned */
 	struct sc_err err;
 };
 void sc_task_begin(void); /* gives the main thread the turn */

@@ -41,7 +41,7 @@ static void exit_if_abandoned(struct sc_task *task)
 	if (task->entry)
 		return;
 	abandoned--;
-	sc_archive_close(task->archive);
+	sc_archiver_close(task->archiver);
 	free(task);
 	pthread_mutex_unlock(&turn);
 	pthread_exit(NULL);
@@ -192,7 +192,7 @@ bool sc_task_has_file(const struct sc_round_target *t, const char *name)
 void sc_task_start(struct sc_task *task, enum sc_phase phase)
 {
 	struct sc_schedule_entry *e = task->entry;
-	bool may_wait = task->options.archive || e->target.archive ||
+	bool may_wait = task->options.archive || e->target.archiver ||
 			sc_task_has_file(&e->target, SC_ARCHIVE_RECORD) ||
 			sc_task_has_file(&e->target, SC_ARCHIVE_SHARED);
 
@@ -222,8 +222,8 @@ bool sc_task_abandon(struct sc_schedule_entry *e, const struct sc_err *why)
 	abandoned++;
 	pthread_detach(old->thread);
 	old->entry = NULL;
-	old->archive = e->target.archive;
-	e->target.archive = NULL;
+	old->archiver = e->target.archiver;
+	e->target.archiver = NULL;
 	e->target.reopen = true;
 	e->target.shipping = false;
 	e->task = task;

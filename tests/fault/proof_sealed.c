@@ -124,7 +124,7 @@ static int seal_all(const char *path, const struct expect *e, struct sc_err *err
 {
 	static const struct sc_seal_options how = { .target = 8192, .force = true, .every = true };
 	static const struct sc_archive_options push = { .now_us = 0 };
-	struct sc_archive *archive = NULL;
+	struct sc_archiver *archiver = NULL;
 	struct sc_seal *seal = NULL;
 	struct sc_log *log = NULL;
 	char url[PATH_MAX];
@@ -138,11 +138,11 @@ static int seal_all(const char *path, const struct expect *e, struct sc_err *err
 		rc = sc_seal_compact(seal, &how, err);
 	if (rc == 0 && e->archived) {
 		url_of(path, false, url);
-		rc = sc_archive_open_log(log, url, NULL, false, &archive, err);
+		rc = sc_archive_open_log(log, url, NULL, false, &archiver, err);
 		if (rc == 0)
-			rc = sc_archive_push(archive, &push, err);
+			rc = sc_archive_push(archiver, &push, err);
 	}
-	sc_archive_close(archive);
+	sc_archiver_close(archiver);
 	sc_seal_close(seal);
 	sc_log_close(log);
 	return rc;
@@ -182,7 +182,7 @@ static bool archive_same(const char *path, const struct sc_log_proof *log, char 
 static int ship_all(const char *path, struct sc_err *err)
 {
 	static const struct sc_archive_options ship = { .now_us = 0 };
-	struct sc_archive *archive = NULL;
+	struct sc_archiver *archiver = NULL;
 	struct sc_seal *seal = NULL;
 	struct sc_log *log = NULL;
 	char url[PATH_MAX];
@@ -192,12 +192,12 @@ static int ship_all(const char *path, struct sc_err *err)
 	if (rc == 0)
 		rc = sc_seal_open(log, false, &seal, err);
 	if (rc == 0)
-		rc = sc_archive_open_log(log, url, NULL, false, &archive, err);
+		rc = sc_archive_open_log(log, url, NULL, false, &archiver, err);
 	if (rc == 0)
-		rc = sc_archive_push(archive, &ship, err); /* what is sealed comes first */
+		rc = sc_archive_push(archiver, &ship, err); /* what is sealed comes first */
 	if (rc == 0)
-		rc = sc_archive_ship(archive, &ship, err);
-	sc_archive_close(archive);
+		rc = sc_archive_ship(archiver, &ship, err);
+	sc_archiver_close(archiver);
 	sc_seal_close(seal);
 	sc_log_close(log);
 	return rc;

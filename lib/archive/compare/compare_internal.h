@@ -14,18 +14,30 @@
 #include "archive/archive_internal.h"
 #include "archive/compare/holdings.h"
 
+/* What the comparison with a log has shown, and what it needs besides the listing. */
+struct sc_holdings {
+	uint64_t least_epoch;     /* that the recorded archive has reached */
+	int64_t confirmed_us;     /* when it was last compared with the log; 0: that failed */
+	bool is_unmatched;        /* the last comparison could not show any of its rows to be the log's */
+	uint64_t crossed_next;    /* the end of the pieces that have the log's rows in other commits, or 0 */
+	bool accepts_loss;
+	bool unsaved;             /* the record has changed since it was written */
+	struct sc_retention retention; /* of its log.json, as last read or written */
+	int64_t retention_us;
+};
+
 /* fence.c */
-/*
- * Call it with the RESULT of a read that may have unfolded a page, before you rely on what was read. If the
- * archive has changed, this confirms again that it is the log's. Returns RESULT, or that refusal.
- */
-int sc_holdings_recheck(struct sc_archive *archive, int result, struct sc_err *err);
 /* As SC_E_NOAUTH: who has it. */
 int sc_archive_taken_over(struct sc_archive *archive, const struct sc_archive_epoch *now,
 		struct sc_err *err);
 /* What went wrong may be that another machine took it over, and replaced or swept away what we were
  * at: then it is that. */
 int sc_archive_explain(struct sc_archive *archive, int rc, struct sc_err *err);
+/*
+ * Call it with the RESULT of a read that may have unfolded a page, before you rely on what was read. If the
+ * archive has changed, this confirms again that it is the log's. Returns RESULT, or that refusal.
+ */
+int sc_holdings_recheck(struct sc_archive *archive, int result, struct sc_err *err);
 
 /* holdings.c */
 /* Records [FIRST, NEXT) as held. */
@@ -92,7 +104,7 @@ void sc_archive_status_fail_first(const struct sc_log *log); /* does nothing if 
 bool sc_archive_awaits_takeover(const struct sc_archive *archive);
 /* The offset after the rows that this log has shipped, or 0. */
 uint64_t sc_archive_status_shipped(const struct sc_archive *archive);
-/* If the archive ends before rows that its owner has uploaded, the next sync compares both files again. */
+/* If the archive ends before rows that its owner has uploaded, its side files are compared again. */
 void sc_archive_sides_doubt(const struct sc_archive *archive);
 
 #endif

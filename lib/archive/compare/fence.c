@@ -56,10 +56,10 @@ int sc_archive_fence(struct sc_archive *archive, struct sc_err *err)
 		/* A backup or trial copy has seen the epoch of the owner, and has none of its own. */
 		bool is_copy = !archive->record.epoch && !sc_log_store(archive->log);
 
-		if (archive->role == SC_ROLE_OWNER)
+		if (sc_archive_owns(archive))
 			archive->role = SC_ROLE_DEPOSED;
-		return now.epoch < archive->least_epoch ||
-				       (now.epoch == archive->least_epoch && !is_copy)
+		return now.epoch < archive->holdings->least_epoch ||
+				       (now.epoch == archive->holdings->least_epoch && !is_copy)
 			       ? sc_holdings_refuse_other(archive, &now, err)
 			       : sc_archive_taken_over(archive, &now, err);
 	}
@@ -71,7 +71,7 @@ int sc_archive_explain(struct sc_archive *archive, int rc, struct sc_err *err)
 {
 	struct sc_err now;
 
-	if (sc_archive_is_dry(archive) || !archive->record.owner[0] ||
+	if (archive->dry || !archive->record.owner[0] ||
 	    (rc != SC_E_NOLOG && rc != SC_E_BUSY && rc != SC_E_DATA))
 		return rc;
 	sc_err_clear(&now);

@@ -37,7 +37,7 @@ static void join_ranges(struct sc_log *log, struct sc_ranges *held)
 
 int sc_holdings_add(struct sc_archive *archive, uint64_t first, uint64_t next, struct sc_err *err)
 {
-	archive->unsaved |= sc_ranges_reach(&archive->record.held, first) < next;
+	archive->holdings->unsaved |= sc_ranges_reach(&archive->record.held, first) < next;
 	return sc_ranges_add(&archive->record.held, first, next, err);
 }
 
@@ -46,13 +46,13 @@ int sc_holdings_write(struct sc_archive *archive, struct sc_err *err)
 	struct sc_archive_record *record = &archive->record;
 	int rc;
 
-	SC_EXPECT(archive->role != SC_ROLE_READER && !sc_archive_is_dry(archive));
+	SC_EXPECT(archive->role != SC_ROLE_READER && !archive->dry);
 	if (!sc_archive_restores(archive))
 		join_ranges(archive->log, &record->held);
 	snprintf(record->url, sizeof(record->url), "%s", archive->url);
 	rc = sc_archive_record_write(archive->log, record, err);
 	if (rc == 0)
-		archive->unsaved = archive->relocated = archive->record.unchecked = false;
+		archive->holdings->unsaved = archive->relocated = archive->record.unchecked = false;
 	return rc;
 }
 
@@ -90,7 +90,7 @@ int sc_holdings_save(struct sc_archive *archive, struct sc_err *err)
 	if (sc_archive_observes(archive) && record->seen_epoch != archive->epoch.epoch) {
 		sc_ranges_clip(&record->held, archive->count ? archive->items[0].first : 0, end);
 		record->seen_epoch = archive->epoch.epoch;
-		archive->unsaved = true;
+		archive->holdings->unsaved = true;
 	}
 	/* Two replicas can also start one each in the same epoch. */
 	if (sc_archive_follows(archive) && end < record->end)
@@ -101,19 +101,20 @@ int sc_holdings_save(struct sc_archive *archive, struct sc_err *err)
 	rc = sc_holdings_add(archive, 1, expired_end(archive), err);
 	if (rc == 0)
 		rc = sc_archive_add_ranges(&lost, unseen, err);
-	archive->unsaved |= archive->relocated || record->unchecked || start != record->start ||
-			    end != record->end || lost.count != record->lost.count ||
-			    (lost.count && memcmp(lost.items, record->lost.items,
-						  lost.count * sizeof(*lost.items)) != 0);
+	archive->holdings->unsaved |= archive->relocated || record->unchecked ||
+				      start != record->start || end != record->end ||
+				      lost.count != record->lost.count ||
+				      (lost.count && memcmp(lost.items, record->lost.items,
+							    lost.count * sizeof(*lost.items)) != 0);
 	sc_ranges_done(&record->lost);
 	record->lost = lost;
 	if (record->expiring && record->expiring <= archive->epoch.floor) {
 		record->expiring = 0;
-		archive->unsaved = true;
+		archive->holdings->unsaved = true;
 	}
 	record->start = start;
 	record->end = end;
-	return rc < 0 || sc_archive_is_dry(archive) || !archive->unsaved
+	return rc < 0 || archive->dry || !archive->holdings->unsaved
 		       ? rc
 		       : sc_holdings_write(archive, err);
 }

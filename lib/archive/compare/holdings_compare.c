@@ -335,7 +335,8 @@ static int compare_piece(struct search *s, struct sc_archive_item item, struct s
 		return compare_join(s, &item, chain);
 	rc = compare_rows(s, &item, err);
 	if (rc == SAME && chain == SC_CHAIN_OTHER)
-		s->archive->crossed_next = MAX(s->archive->crossed_next, item.last + 1);
+		s->archive->holdings->crossed_next = MAX(s->archive->holdings->crossed_next,
+							 item.last + 1);
 	if (rc == UNKNOWN && !was_shipped(s, &item))
 		return compare_in_hole(s, &item, &hash);
 	return rc;
@@ -397,7 +398,7 @@ static int search_page(struct search *s, bool settled, size_t *i, struct sc_err 
 	struct sc_archive *archive = s->archive;
 	const struct sc_archive_item *items = archive->items;
 	uint64_t next = items[*i].last + 1;
-	bool records = !sc_archive_is_dry(archive);
+	bool records = !archive->dry;
 	size_t low = *i;
 	int rc;
 
@@ -587,7 +588,7 @@ int sc_holdings_compare(struct sc_archive *archive, bool distrust, struct sc_for
 		search_successors(&s);
 	if (rc >= 0 && sc_archive_is_writer(archive) && !ret_fork->offset)
 		search_missing_end(&s);
-	archive->is_unmatched = rc >= 0 && !s.has_common && !is_writer(&s, recorded_end);
+	archive->holdings->is_unmatched = rc >= 0 && !s.has_common && !is_writer(&s, recorded_end);
 	if (rc < 0 || !ret_fork->offset)
 		return rc < 0 ? rc : 0;
 	/* The log may have rows of its own in an offset gap of the archive. */

@@ -24,7 +24,7 @@ int sc_holdings_refuse(const struct sc_archive *archive, int code, enum sc_cause
 {
 	sc_log_err(archive->log, err);
 	sc_err_cause(err, cause);
-	if (!sc_archive_is_dry(archive) && !archive->relocated && archive->record.url[0])
+	if (!archive->dry && !archive->relocated && archive->record.url[0])
 		sc_archive_status_fail(archive, cause);
 	return code;
 }
@@ -68,7 +68,7 @@ void sc_holdings_warn_if_unmatched(const struct sc_archive *archive)
 {
 	struct sc_err warning;
 
-	if (!archive->is_unmatched || !may_have_other_history(archive))
+	if (!archive->holdings->is_unmatched || !may_have_other_history(archive))
 		return;
 	sc_err_set(&warning, SC_E_PARTIAL, "cannot verify the history of",
 		   "no common row can be compared with '%s'", archive->url);
@@ -84,7 +84,7 @@ void sc_holdings_warn_if_unmatched(const struct sc_archive *archive)
 /* Some refusals precede the comparison, but the offsets can show that it would find nothing. */
 static bool lacks_common_row(const struct sc_archive *archive)
 {
-	return archive->is_unmatched || ends_before_log(archive);
+	return archive->holdings->is_unmatched || ends_before_log(archive);
 }
 
 /* The value for --archive. The store of a reader includes the log's name, so it has to use the record. */
@@ -256,7 +256,7 @@ int sc_holdings_refuse_other(const struct sc_archive *archive, const struct sc_a
 			     struct sc_err *err)
 {
 	const struct sc_archive_record *record = &archive->record;
-	const uint64_t recorded = MAX(archive->least_epoch, record->epoch);
+	const uint64_t recorded = MAX(archive->holdings->least_epoch, record->epoch);
 
 	sc_err_set(err, SC_E_NOAUTH, TRIED,
 		   "'%s' is not the archive that it last used: its epoch is %" PRIu64
@@ -423,7 +423,7 @@ static int check_complete(struct sc_archive *archive, struct sc_err *err)
 		rc = find_missing_tail(archive, &log, &tail, err);
 	if (rc < 0)
 		return rc;
-	if (archive->accepts_loss)
+	if (archive->holdings->accepts_loss)
 		return rc == 1 ? sc_archive_shelve(&archive->unseen, &tail, err) : 0;
 	missing = rc == 1 ? &tail : find_uncopied(archive, log.floor);
 	if (!missing)
@@ -587,7 +587,7 @@ int sc_holdings_confirm(struct sc_archive *archive, bool distrust, struct sc_err
 	struct sc_fork fork;
 	int rc = sc_holdings_find_fork(archive, distrust, &fork, err);
 
-	archive->confirmed_us = 0;
+	archive->holdings->confirmed_us = 0;
 	sc_archive_sides_doubt(archive);
 	/* A trial restore falls behind the archive, and may get rows of its own. */
 	if (rc == 0 && fork.offset &&
@@ -596,7 +596,7 @@ int sc_holdings_confirm(struct sc_archive *archive, bool distrust, struct sc_err
 	if (rc == 0)
 		rc = check_complete(archive, err);
 	if (rc == 0)
-		archive->confirmed_us = sc_wall_us();
+		archive->holdings->confirmed_us = sc_wall_us();
 	return sc_holdings_recheck(archive, rc, err);
 }
 
@@ -653,12 +653,15 @@ static bool is_unverified(const struct sc_archive *archive)
 
 int sc_holdings_check_join(struct sc_archive *archive, struct sc_log *log, struct sc_err *err)
 {
+	struct sc_holdings holdings = { .least_epoch = 0 };
 	struct sc_err warning;
 	struct sc_fork fork;
 	int rc = 0;
 
 	archive->log = log;
-	archive->role = SC_ROLE_DRY_OBSERVER;
+	archive->role = SC_ROLE_OBSERVER;
+	archive->dry = true;
+	archive->holdings = &holdings;
 	/* --archive can stand in for a corrupt record. */
 	(void)sc_archive_record_read(log, &archive->record, NULL);
 	if (is_unverified(archive))
@@ -672,7 +675,7 @@ int sc_holdings_check_join(struct sc_archive *archive, struct sc_log *log, struc
 			archive->warn(&warning);
 	}
 	if (archive->record.epoch)
-		archive->role = SC_ROLE_DRY_OWNER;
+		archive->role = SC_ROLE_OWNER;
 	/* Its counts show a reader the missing rows, unless it is empty or of an earlier timeline. */
 	if (rc == 0 && ((!archive->count && !archive->ships.count) ||
 			archive->epoch.epoch < archive->record.epoch || has_rival_claim(archive)))
@@ -682,6 +685,8 @@ int sc_holdings_check_join(struct sc_archive *archive, struct sc_log *log, struc
 	/* A reader follows the archive's own settings. */
 	archive->log = NULL;
 	archive->role = SC_ROLE_READER;
+	archive->dry = false;
+	archive->holdings = NULL;
 	sc_archive_record_done(&archive->record);
 	return rc == 0 && archive->recalled.unseen ? sc_archive_refresh(archive, err) : rc;
 }

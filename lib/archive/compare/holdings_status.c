@@ -36,7 +36,8 @@ bool sc_archive_has_newer_limits(const struct sc_archive *archive)
 {
 	const struct sc_settings *ours = sc_settings_of(archive->log);
 
-	return sc_retention_supersedes(&archive->retention, archive->retention_us, &ours->retention,
+	return sc_retention_supersedes(&archive->holdings->retention,
+				       archive->holdings->retention_us, &ours->retention,
 				       ours->retention_us);
 }
 
@@ -46,14 +47,13 @@ void sc_archive_status_save(const struct sc_archive *archive)
 	uint64_t now[NUMBERS], saved[NUMBERS];
 	struct sc_archive_state state;
 
-	if (sc_archive_is_dry(archive) || archive->role == SC_ROLE_DEPOSED ||
-	    !archive->confirmed_us)
+	if (archive->dry || archive->role == SC_ROLE_DEPOSED || !archive->holdings->confirmed_us)
 		return;
 	state = sc_archive_state(archive);
 	now[SHIPPED_NEXT] = ships->count ? ships->items[ships->count - 1].last + 1 : 0;
 	now[BYTES] = archive->window ? 0 : state.file_bytes + state.shipped_bytes;
 	now[PROBLEM] = archive->unseen.count;
-	if (!now[PROBLEM] && archive->role == SC_ROLE_OWNER && !sc_log_store(archive->log) &&
+	if (!now[PROBLEM] && sc_archive_owns(archive) && !sc_log_store(archive->log) &&
 	    sc_archive_has_newer_limits(archive))
 		now[PROBLEM] = (uint64_t)SC_CAUSE_OUTDATED_LIMITS << CAUSE_SHIFT;
 	read_state(archive->log, &archive->record, saved);
@@ -118,7 +118,7 @@ void sc_archive_sides_doubt(const struct sc_archive *archive)
 {
 	char path[PATH_MAX];
 
-	if (archive->role != SC_ROLE_OWNER ||
+	if (!sc_archive_owns(archive) ||
 	    sc_archive_state(archive).next_offset >=
 		    MAX(archive->record.end, sc_archive_status_shipped(archive)))
 		return;

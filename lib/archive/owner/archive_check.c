@@ -9,14 +9,15 @@
 #define FULL_CHECK_US (24 * 3600 * INT64_C(1000000))
 
 /* 1: every shipped piece still exists. 0: the archive has to be listed. */
-static int confirm_pieces(struct sc_archive *archive, struct sc_err *err)
+static int confirm_pieces(struct sc_archiver *archiver, struct sc_err *err)
 {
+	struct sc_archive *archive = &archiver->archive;
 	const struct sc_archive_items *ships = &archive->ships;
 	struct sc_archive_items listed = { .items = NULL };
 	size_t found = 0;
 	int rc;
 
-	if (!archive->ships.count || !archive->shipped_next)
+	if (!ships->count || !archiver->shipped_next || archiver->listing != archive->listings)
 		return 1; /* shipping has not run since the last listing */
 	rc = sc_archive_list_pieces(archive, &listed, err);
 	for (size_t i = 0; i < listed.count; i++) {
@@ -28,26 +29,28 @@ static int confirm_pieces(struct sc_archive *archive, struct sc_err *err)
 	return rc < 0 ? rc : found == ships->count;
 }
 
-static int check_objects(struct sc_archive *archive, bool all, int64_t begun_us, struct sc_err *err)
+static int check_objects(struct sc_archiver *archiver, bool all, int64_t begun_us,
+			 struct sc_err *err)
 {
+	struct sc_archive *archive = &archiver->archive;
 	int64_t now_us = sc_wall_us();
 	bool is_due = archive->checked_us > now_us ||
 		      archive->checked_us < begun_us - FULL_CHECK_US;
 	bool has_all = !archive->pages.present || archive->view.lists_all;
 	/* Nothing looks at a page for months, so a missing object must be found before it gets there. */
-	const int overflows = archive->was_checked ? sc_pages_will_overflow(archive, err) : 0;
+	const int overflows = archiver->was_checked ? sc_pages_will_overflow(archive, err) : 0;
 	int rc = 0;
 
 	if (overflows < 0)
 		return overflows;
-	archive->was_checked = true;
+	archiver->was_checked = true;
 	if (!is_due && !overflows && archive->checked_us >= begun_us && has_all)
 		return 0; /* listed in this round */
 	archive->view.lists_all = all;
-	if (archive->confirmed_us < begun_us)
+	if (archiver->holdings.confirmed_us < begun_us)
 		archive->view.wanted.count = 0; /* those of an earlier round */
 	if (!all && !is_due && !overflows)
-		rc = confirm_pieces(archive, err);
+		rc = confirm_pieces(archiver, err);
 	if (rc == 1)
 		return 0;
 	if (rc == 0)
@@ -56,27 +59,29 @@ static int check_objects(struct sc_archive *archive, bool all, int64_t begun_us,
 	return rc < 0 ? rc : sc_archive_fence(archive, err);
 }
 
-int sc_archive_check(struct sc_archive *archive, uint64_t from, uint64_t end, bool all,
+int sc_archive_check(struct sc_archiver *archiver, uint64_t from, uint64_t end, bool all,
 		     const struct sc_archive_options *options, struct sc_err *err)
 {
+	struct sc_archive *archive = &archiver->archive;
 	int64_t begun_us = options->now_us ? options->now_us : sc_wall_us();
 	int64_t listed_us = archive->checked_us;
 	int rc;
 
-	archive->verified.count = archive->uploaded.count = 0;
+	archiver->verified.count = archiver->uploaded.count = 0;
 	if (sc_archive_observes(archive)) { /* it has just been listed, as far back as its window */
 		rc = from < end ? sc_archive_widen(archive, from, err) : 0;
 		if (rc == 0)
 			rc = sc_pages_unfold(archive, from, end, err);
 		return rc < 0 || from >= end ? rc : sc_holdings_confirm(archive, false, err);
 	}
-	rc = check_objects(archive, all, begun_us, err);
+	rc = check_objects(archiver, all, begun_us, err);
 	if (rc == 0)
 		rc = sc_holdings_recheck(archive, sc_pages_unfold(archive, from, end, err), err);
-	if (rc == 0 && (archive->confirmed_us < begun_us || archive->checked_us != listed_us))
+	if (rc == 0 &&
+	    (archiver->holdings.confirmed_us < begun_us || archive->checked_us != listed_us))
 		rc = sc_holdings_confirm(archive, false, err);
 	/* If it has vanished since it was opened, that explains any other error. */
-	if (!sc_archive_is_dry(archive) && sc_holdings_check_present(archive, err) < 0)
+	if (!archive->dry && sc_holdings_check_present(archive, err) < 0)
 		return err ? err->code : SC_E_NOLOG;
 	return rc;
 }
@@ -107,15 +112,16 @@ static int refuse_lost(const struct sc_archive *archive, uint64_t first, uint64_
 	return SC_E_DATA;
 }
 
-int sc_archive_report_losses(struct sc_archive *archive, bool accept,
+int sc_archive_report_losses(struct sc_archiver *archiver, bool accept,
 			     const struct sc_archive_options *options, struct sc_err *err)
 {
+	struct sc_archive *archive = &archiver->archive;
 	struct sc_archive_items *unseen = &archive->unseen;
 	int rc = sc_archive_observes(archive) ? 0 : sc_archive_update_unseen(archive, err);
 
-	archive->accepts_loss = false; /* it applies once */
+	archiver->holdings.accepts_loss = false; /* it applies once */
 	if (rc == 0 && accept)
-		rc = sc_archive_record_start(archive, err);
+		rc = sc_archive_record_start(archiver, err);
 	if (rc < 0 || !unseen->count)
 		return rc;
 	for (size_t i = 0; i < unseen->count; i++) {
@@ -132,7 +138,7 @@ int sc_archive_report_losses(struct sc_archive *archive, bool accept,
 		return rc;
 	unseen->count = 0;
 	archive->listed_anew = true;
-	return sc_archive_publish(archive, err);
+	return sc_archive_publish(archiver, err);
 }
 
 /*
@@ -234,18 +240,18 @@ static int audit_joins(struct sc_archive *archive, struct sc_err *err)
  * For a dry handle. SC_E_DATA, LOST or DAMAGED: opening it has shown lost rows or a damaged object.
  * Lost rows are reported in preference to a damaged object, which may have another copy.
  */
-static int audit(struct sc_archive *archive, const struct sc_archive_options *options,
+static int audit(struct sc_archiver *archiver, const struct sc_archive_options *options,
 		 struct sc_err *err)
 {
-	const int rc = audit_objects(archive, options, err);
+	const int rc = audit_objects(&archiver->archive, options, err);
 	struct sc_err loss;
 	int lost;
 
 	if (rc < 0 && !sc_err_has_cause(err, SC_CAUSE_DAMAGED))
 		return rc;
-	lost = sc_archive_report_losses(archive, false, options, &loss);
-	if (lost == 0 && rc == 0 && !sc_archive_observes(archive))
-		return audit_joins(archive, err);
+	lost = sc_archive_report_losses(archiver, false, options, &loss);
+	if (lost == 0 && rc == 0 && !sc_archive_observes(&archiver->archive))
+		return audit_joins(&archiver->archive, err);
 	if (lost == 0)
 		return rc;
 	*err = loss;
@@ -259,19 +265,20 @@ static int audit(struct sc_archive *archive, const struct sc_archive_options *op
 static int audit_unvisited(struct sc_log *log, const struct sc_archive_record *record,
 			   const struct sc_archive_options *options, struct sc_err *err)
 {
-	struct sc_archive *archive = NULL;
+	struct sc_archiver *archiver = NULL;
 	struct sc_err ignored;
 	int rc = 0;
 
 	if (sc_archive_open_only(log, SC_RECORD_DIRECTORY(record), sc_archive_record_name(record),
-				 NULL, SC_ARCHIVE_DRY | SC_ARCHIVE_OBSERVE, &archive, &ignored) < 0)
+				 NULL, SC_ARCHIVE_DRY | SC_ARCHIVE_OBSERVE, &archiver,
+				 &ignored) < 0)
 		return 0;
-	if (!strcmp(archive->epoch.stream_id, archive->stream_id)) {
-		rc = sc_holdings_check_end(archive, err);
+	if (!strcmp(archiver->archive.epoch.stream_id, archiver->archive.stream_id)) {
+		rc = sc_holdings_check_end(&archiver->archive, err);
 		if (rc == 0)
-			rc = sc_archive_report_losses(archive, false, options, err);
+			rc = sc_archive_report_losses(archiver, false, options, err);
 	}
-	sc_archive_close(archive);
+	sc_archiver_close(archiver);
 	return rc;
 }
 
@@ -292,7 +299,7 @@ int sc_holdings_audit(struct sc_log *log, uint64_t *ret_next, struct sc_err *err
 {
 	const struct sc_archive_options options = { .now_us = sc_wall_us() };
 	struct sc_archive_record record = { .epoch = 0 };
-	struct sc_archive *archive = NULL;
+	struct sc_archiver *archiver = NULL;
 	struct sc_log_state state = { .rows_before = 0 };
 	bool is_conclusive;
 	int rc = sc_log_state(log, &state, err);
@@ -302,16 +309,16 @@ int sc_holdings_audit(struct sc_log *log, uint64_t *ret_next, struct sc_err *err
 	if (rc == 0 && record.url[0] && !record.pending && sc_store_is_directory(record.url)) {
 		if (record.epoch || record.seen_epoch || record.held.count)
 			rc = sc_archive_open_owned(log, NULL, SC_ARCHIVE_DRY | SC_ARCHIVE_OBSERVE,
-						   &archive, err);
+						   &archiver, err);
 		else if (sc_log_store(log) && state.rows_before)
 			rc = audit_unvisited(log, &record, &options, err);
 	}
-	if (archive)
-		rc = audit(archive, &options, err);
-	if (archive && ret_next)
-		*ret_next = sc_archive_state(archive).next_offset;
-	is_conclusive = archive && !problem_stands(archive);
-	sc_archive_close(archive);
+	if (archiver)
+		rc = audit(archiver, &options, err);
+	if (archiver && ret_next)
+		*ret_next = sc_archive_state(&archiver->archive).next_offset;
+	is_conclusive = archiver && !problem_stands(&archiver->archive);
+	sc_archiver_close(archiver);
 	sc_archive_record_done(&record);
 	if (rc < 0)
 		return err->errnum == EACCES || (err->errnum == ENOENT && !state.rows_before) ? 0

@@ -72,7 +72,7 @@ static uint64_t floor_after(const struct sc_archive *archive, size_t drop)
 }
 
 struct expiry {
-	struct sc_archive *archive;
+	struct sc_archiver *archiver;
 	const struct sc_keep *keep;
 	const struct sc_archive_options *options;
 };
@@ -81,7 +81,7 @@ static int find_floor(void *arg, int64_t lag_us, uint64_t enough, uint64_t *ret_
 		      struct sc_err *err)
 {
 	const struct expiry *e = arg;
-	struct sc_archive *archive = e->archive;
+	struct sc_archive *archive = &e->archiver->archive;
 	const struct sc_keep *keep = e->keep;
 	int64_t now_us = e->options->now_us ? e->options->now_us : sc_wall_us();
 	size_t drop;
@@ -127,21 +127,22 @@ static int add_foreseen(const struct sc_archive *archive, uint64_t floor,
 
 /* Every object below the floor goes, also those that another covers, and what a run that died
  * left. */
-static int remove_below(struct sc_archive *archive, uint64_t floor,
+static int remove_below(struct sc_archiver *archiver, uint64_t floor,
 			const struct sc_archive_options *o, struct sc_err *err)
 {
+	struct sc_archive *archive = &archiver->archive;
 	struct sc_archive_items go = { .items = NULL };
 	int rc = sc_archive_list_range(archive, 0, floor, &go, err);
 
-	if (rc == 0 && sc_archive_is_dry(archive))
+	if (rc == 0 && archive->dry)
 		rc = add_foreseen(archive, floor, &go, err);
 	for (size_t i = 0; rc == 0 && i < go.count; i++) {
 		if (go.items[i].last >= floor)
 			continue;
-		if (!sc_archive_is_dry(archive)) {
+		if (!archive->dry) {
 			rc = sc_archive_fence(archive, err);
 			if (rc == 0)
-				rc = sc_store_delete(sc_archive_writable(archive),
+				rc = sc_store_delete(sc_archive_writable(archiver),
 						     SC_ITEM_KEY(archive, &go.items[i]), err);
 		}
 		if (rc == 0)
@@ -160,9 +161,9 @@ static int make_space(const struct expiry *e, uint64_t floor, struct sc_err *err
 {
 	int rc;
 
-	e->archive->record.expiring = floor;
-	rc = sc_holdings_write(e->archive, err);
-	return rc < 0 ? rc : remove_below(e->archive, floor, e->options, err);
+	e->archiver->archive.record.expiring = floor;
+	rc = sc_holdings_write(&e->archiver->archive, err);
+	return rc < 0 ? rc : remove_below(e->archiver, floor, e->options, err);
 }
 
 /* As in a new listing, pieces below FLOOR become strays, which the next push deletes. */
@@ -182,16 +183,17 @@ static void forget_pieces(struct sc_archive *archive, uint64_t floor)
 static int raise_floor(void *arg, uint64_t floor, struct sc_err *err)
 {
 	const struct expiry *e = arg;
-	struct sc_archive *archive = e->archive;
+	struct sc_archiver *archiver = e->archiver;
+	struct sc_archive *archive = &archiver->archive;
 	struct sc_archive_epoch now = archive->epoch;
 	size_t drop = sc_archive_item_of(archive, floor);
 	int rc;
 
 	now.floor = floor;
 	SC_EXPECT(sc_limits_are_fresh(e->options->limits));
-	rc = sc_archive_write_epoch(archive, &now, err);
+	rc = sc_archive_write_epoch(archiver, &now, err);
 	if (rc < 0 && sc_log_no_space(err) && (rc = make_space(e, floor, err)) == 0)
-		rc = sc_archive_write_epoch(archive, &now, err);
+		rc = sc_archive_write_epoch(archiver, &now, err);
 	if (rc < 0)
 		return rc;
 	archive->count -= drop;
@@ -202,14 +204,14 @@ static int raise_floor(void *arg, uint64_t floor, struct sc_err *err)
 }
 
 /* *RET_FLOOR is the new floor, which a dry run only foresees. */
-static int expire(struct sc_archive *archive, const struct sc_keep *keep,
+static int expire(struct sc_archiver *archiver, const struct sc_keep *keep,
 		  const struct sc_archive_options *options, uint64_t *ret_floor, struct sc_err *err)
 {
-	struct expiry expiry = { archive, keep, options };
+	struct expiry expiry = { archiver, keep, options };
 	const struct sc_removal removal = { .copy = SC_COPY_ARCHIVE,
-					    .log = archive->log,
-					    .archive = archive,
-					    .first = archive->epoch.floor,
+					    .log = archiver->archive.log,
+					    .archiver = archiver,
+					    .first = archiver->archive.epoch.floor,
 					    .next = UINT64_MAX,
 					    .due = find_floor,
 					    .limits = options->limits,
@@ -217,7 +219,7 @@ static int expire(struct sc_archive *archive, const struct sc_keep *keep,
 					    .arg = &expiry };
 	int rc = SC_E_BUSY;
 
-	if (sc_archive_is_dry(archive))
+	if (archiver->archive.dry)
 		return sc_gate_due(&removal, ret_floor, err);
 	/* Whoever replaced epoch.json has usually taken the archive over, which the gate reports. */
 	for (int i = 0; i < 3 && rc == SC_E_BUSY; i++)
@@ -225,36 +227,38 @@ static int expire(struct sc_archive *archive, const struct sc_keep *keep,
 	return rc;
 }
 
-int sc_archive_keep(struct sc_archive *archive, const struct sc_keep *keep,
+int sc_archive_keep(struct sc_archiver *archiver, const struct sc_keep *keep,
 		    const struct sc_archive_options *options, struct sc_err *err)
 {
+	struct sc_archive *archive = &archiver->archive;
 	struct sc_err own;
 	uint64_t floor = 0;
 	int rc;
 
 	err = err ? err : &own;
-	rc = expire(archive, keep, options, &floor, err);
-	if (rc == 0 && sc_archive_is_dry(archive))
+	rc = expire(archiver, keep, options, &floor, err);
+	if (rc == 0 && archive->dry)
 		return floor > archive->epoch.floor || archive->expired
-			       ? remove_below(archive, floor, options, err)
+			       ? remove_below(archiver, floor, options, err)
 			       : 0;
 	if (rc == 0)
-		rc = sc_archive_publish(archive, err);
+		rc = sc_archive_publish(archiver, err);
 	if (archive->expired && (rc == 0 || sc_log_no_space(err))) {
-		rc = remove_below(archive, archive->epoch.floor, options, err);
+		rc = remove_below(archiver, archive->epoch.floor, options, err);
 		archive->expired = rc < 0;
 		archive->listed_anew |= archive->pages.stamp != 0; /* sealed/ has changed */
 		if (rc < 0)
 			sc_archive_cache_drop(archive); /* the next run has to see what is left */
 		else
-			rc = sc_archive_publish(archive, err); /* if there was no space for it */
+			rc = sc_archive_publish(archiver, err); /* if there was no space for it */
 	}
 	return sc_archive_explain(archive, rc, err);
 }
 
-int sc_archive_foresee(struct sc_archive *archive, const struct sc_sealed *segment,
+int sc_archive_foresee(struct sc_archiver *archiver, const struct sc_sealed *segment,
 		       struct sc_err *err)
 {
+	struct sc_archive *archive = &archiver->archive;
 	struct sc_archive_item item = { .first = segment->first,
 					.last = segment->last,
 					.bytes = segment->file_bytes,
@@ -262,7 +266,7 @@ int sc_archive_foresee(struct sc_archive *archive, const struct sc_sealed *segme
 					.last_us = segment->last_us,
 					.foreseen = true };
 
-	if (archive->foreseen_next < segment->next)
-		archive->foreseen_next = segment->next;
+	if (archiver->foreseen_next < segment->next)
+		archiver->foreseen_next = segment->next;
 	return sc_archive_holds(archive, segment) ? 0 : sc_archive_add(archive, &item, err);
 }

@@ -20,6 +20,7 @@
 
 struct move {
 	struct sc_archive *from, *to;
+	struct sc_archiver *source, *target; /* their handles */
 	struct sc_damage *damage;
 	bool accept_loss;
 	uint64_t end; /* only rows below it are the log's */
@@ -79,7 +80,7 @@ static int copy_object(const struct move *m, const char *name, const struct sc_a
 	if (is_damaged)
 		rc = record_damage(m, item, err);
 	if (rc == 0)
-		rc = sc_store_put_fd(sc_archive_writable(m->to), to, fd, 0, (uint64_t)size,
+		rc = sc_store_put_fd(sc_archive_writable(m->target), to, fd, 0, (uint64_t)size,
 				     item ? SC_STORE_ABSENT : SC_STORE_ALWAYS, NULL, err);
 	if (rc == SC_E_BUSY) /* the one that is there may be the better */
 		rc = is_damaged ? 0
@@ -136,7 +137,7 @@ static int copy_objects(const struct move *m, struct sc_err *err)
 {
 	const struct sc_archive *from = m->from;
 	struct sc_archive_epoch epoch = from->epoch;
-	int rc = sc_store_check_conditions(sc_archive_writable(m->to), m->to->prefix, err);
+	int rc = sc_store_check_conditions(sc_archive_writable(m->target), m->to->prefix, err);
 
 	for (size_t i = 0; rc == 0 && i < from->count && from->items[i].last < m->end; i++)
 		rc = copy_rows(m, &from->items[i], err);
@@ -153,7 +154,7 @@ static int copy_objects(const struct move *m, struct sc_err *err)
 	/* What has expired there after the fork was never this log's. */
 	if (epoch.floor >= m->end)
 		epoch.floor = MIN(epoch.floor, sc_settings_of(from->log)->floor.offset);
-	return rc < 0 ? rc : sc_archive_write_epoch(m->to, &epoch, err);
+	return rc < 0 ? rc : sc_archive_write_epoch(m->target, &epoch, err);
 }
 
 /* Opens the recorded archive, whoever owns it now. */
@@ -162,8 +163,9 @@ static int open_source(struct move *m, const struct sc_store_settings *settings,
 	const struct sc_archive_record *record = &m->to->record;
 	int rc = sc_archive_open_only(m->to->log, SC_RECORD_DIRECTORY(record),
 				      sc_archive_record_name(record), settings,
-				      SC_ARCHIVE_DRY | SC_ARCHIVE_ALL_PAGES, &m->from, err);
+				      SC_ARCHIVE_DRY | SC_ARCHIVE_ALL_PAGES, &m->source, err);
 
+	m->from = sc_archive_of(m->source);
 	if (rc == 0)
 		rc = sc_archive_refresh(m->from, err); /* without the cache */
 	return rc < 0 ? rc : sc_holdings_check_present(m->from, err);
@@ -253,15 +255,16 @@ static bool is_source_empty(const struct move *m, const struct sc_err *err)
 }
 
 int sc_archive_move(struct sc_log *log, const char *url, const struct sc_store_settings *settings,
-		    struct sc_archive_seizure *s, struct sc_archive **ret_archive,
+		    struct sc_archive_seizure *s, struct sc_archiver **ret_archive,
 		    struct sc_err *err)
 {
 	unsigned how = s->dry * SC_ARCHIVE_DRY | s->accept_loss * SC_ARCHIVE_ACCEPT_LOSS;
 	struct move m = { .damage = s->damage, .accept_loss = s->accept_loss };
-	int rc = sc_archive_open_only(log, url, sc_log_name(log), settings, how, &m.to, err);
+	int rc = sc_archive_open_only(log, url, sc_log_name(log), settings, how, &m.target, err);
 	struct sc_err ignored;
 	bool seize;
 
+	m.to = sc_archive_of(m.target);
 	if (!m.to)
 		return rc;
 	seize = m.to->relocated || m.to->record.pending;
@@ -269,8 +272,8 @@ int sc_archive_move(struct sc_log *log, const char *url, const struct sc_store_s
 	if (rc == 0 && m.from) {
 		rc = copy_history(&m, s, err);
 	} else if (rc < 0 && m.to->epoch.epoch) { /* it may have been moved by other means */
-		sc_archive_close(m.to);
-		sc_archive_close(m.from);
+		sc_archiver_close(m.target);
+		sc_archiver_close(m.source);
 		/* If not, it is the source's error that matters. */
 		return sc_archive_open_log(log, url, settings, how, ret_archive, &ignored) < 0 ? rc
 											       : 0;
@@ -281,12 +284,12 @@ int sc_archive_move(struct sc_log *log, const char *url, const struct sc_store_s
 			    "sc-seal %s --archive %s --new-archive",
 			    SC_WORD(sc_log_path(log)), sc_store_url(m.to->store));
 	}
-	sc_archive_close(m.to);
+	sc_archiver_close(m.target);
 	if (rc == 0 && s->dry && s->moved_from[0]) { /* the source stands in for its copy */
-		*ret_archive = m.from;
+		*ret_archive = m.source;
 		return 0;
 	}
-	sc_archive_close(m.from);
+	sc_archiver_close(m.source);
 	s->no_jump = true;
 	if (rc < 0)
 		return rc;
@@ -294,6 +297,6 @@ int sc_archive_move(struct sc_log *log, const char *url, const struct sc_store_s
 		return sc_archive_open_log(log, url, settings, how, ret_archive, err);
 	rc = sc_archive_seize(log, url, settings, s, ret_archive, err);
 	if (rc == 0 && s->fork) /* the list was not copied, so writing it is no repair */
-		(*ret_archive)->files[SC_FILE_LIST] = SC_FILE_SOUND;
+		(*ret_archive)->archive.files[SC_FILE_LIST] = SC_FILE_SOUND;
 	return rc;
 }

@@ -11,9 +11,12 @@
 
 #define TRIED "cannot archive"
 
-int sc_archive_begin(struct sc_archive *archive, struct sc_log *log, const char *url,
+int sc_archive_begin(struct sc_archiver *archiver, struct sc_log *log, const char *url,
 		     const char *name, const struct sc_store_settings *settings, struct sc_err *err)
 {
+	struct sc_archive *archive = &archiver->archive;
+
+	archive->holdings = &archiver->holdings;
 	archive->log = log;
 	archive->can_list = !sc_store_is_web(url);
 	archive->listed_anew = true; /* it is compared once a run */
@@ -27,8 +30,8 @@ int sc_archive_load_record(struct sc_archive *archive, const struct sc_log *log,
 	int rc = sc_archive_record_read(log, &archive->record, err);
 
 	archive->relocated = record->url[0] && !sc_archive_is_recorded(archive);
-	archive->least_epoch = MAX(record->epoch - record->pending,
-				   MAX(record->shared_epoch, record->seen_epoch));
+	archive->holdings->least_epoch = MAX(record->epoch - record->pending,
+					     MAX(record->shared_epoch, record->seen_epoch));
 	return rc;
 }
 
@@ -40,11 +43,13 @@ static bool may_observe(const struct sc_archive *archive, unsigned how)
 	return how & SC_ARCHIVE_OBSERVE && (sc_log_store(archive->log) || is_copy);
 }
 
-static int list(struct sc_archive *archive, unsigned how, struct sc_err *err)
+static int list(struct sc_archiver *archiver, unsigned how, struct sc_err *err)
 {
-	int rc = sc_archive_put_log(archive, false, err); /* compares only */
+	struct sc_archive *archive = &archiver->archive;
+	int rc = sc_archive_put_log(archiver, false, err); /* compares only */
 
-	if (may_observe(archive, how) && archive->record.epoch < MAX(archive->least_epoch, 1))
+	if (may_observe(archive, how) &&
+	    archive->record.epoch < MAX(archiver->holdings.least_epoch, 1))
 		sc_archive_observe(archive);
 	/* The cache does not vouch for the objects of a copy. */
 	if (rc == 0)
@@ -57,8 +62,7 @@ static int list(struct sc_archive *archive, unsigned how, struct sc_err *err)
 			err->errnum = ENOENT;
 		return err ? err->code : rc;
 	}
-	if (rc == SC_E_NOLOG && !archive->relocated && !sc_archive_is_dry(archive) &&
-	    archive->record.url[0])
+	if (rc == SC_E_NOLOG && !archive->relocated && !archive->dry && archive->record.url[0])
 		sc_archive_status_fail(archive, SC_CAUSE_ARCHIVE_MISSING);
 	return rc;
 }
@@ -105,19 +109,35 @@ static int check_not_empty(const struct sc_archive *archive, struct sc_err *err)
 	return sc_holdings_refuse(archive, SC_E_NOLOG, SC_CAUSE_ARCHIVE_MISSING, err);
 }
 
-static int finish(struct sc_archive *archive, int rc, struct sc_archive **ret_archive)
+struct sc_archive *sc_archive_of(struct sc_archiver *archiver)
+{
+	return archiver ? &archiver->archive : NULL;
+}
+
+void sc_archiver_close(struct sc_archiver *archiver)
+{
+	if (!archiver)
+		return;
+	sc_archive_done(&archiver->archive);
+	sc_ranges_done(&archiver->verified);
+	sc_ranges_done(&archiver->uploaded);
+	free(archiver);
+}
+
+static int finish(struct sc_archiver *archiver, int rc, struct sc_archiver **ret_archive)
 {
 	if (rc < 0)
-		sc_archive_close(archive);
+		sc_archiver_close(archiver);
 	else
-		*ret_archive = archive;
+		*ret_archive = archiver;
 	return rc;
 }
 
 int sc_archive_open_only(struct sc_log *log, const char *url, const char *name,
 			 const struct sc_store_settings *settings, unsigned how,
-			 struct sc_archive **ret_archive, struct sc_err *err)
+			 struct sc_archiver **ret_archive, struct sc_err *err)
 {
+	struct sc_archiver *archiver;
 	struct sc_archive *archive;
 	bool replaces_record;
 	int rc;
@@ -130,16 +150,19 @@ int sc_archive_open_only(struct sc_log *log, const char *url, const char *name,
 	if (!strcmp(name, sc_log_name(log)) &&
 	    sc_replica_check_name(sc_log_path(log), &sc_settings_of(log)->replica, TRIED, err) < 0)
 		return SC_E_CONFIG;
-	archive = sc_calloc(1, sizeof(*archive));
-	if (!archive)
+	archiver = sc_calloc(1, sizeof(*archiver));
+	if (!archiver)
 		return sc_err_nomem(err, TRIED);
-	archive->role = how & SC_ARCHIVE_DRY ? SC_ROLE_DRY_OWNER : SC_ROLE_OWNER;
-	if (how & SC_ARCHIVE_UNCHECKED)
-		archive->role = SC_ROLE_TABLE_WRITER;
+	archive = &archiver->archive;
+	archive->role = SC_ROLE_OWNER;
+	archive->dry = how & (SC_ARCHIVE_DRY | SC_ARCHIVE_UNCHECKED);
+	archive->view.names_all = how & SC_ARCHIVE_UNCHECKED;
 	archive->view.lists_all = how & SC_ARCHIVE_ALL_PAGES;
 	archive->starts_anew = how & SC_ARCHIVE_NEW;
-	archive->accepts_loss = how & SC_ARCHIVE_ACCEPT_LOSS;
-	rc = sc_archive_begin(archive, log, url, name, settings, err);
+	archiver->holdings.accepts_loss = how & SC_ARCHIVE_ACCEPT_LOSS;
+	rc = sc_archive_begin(archiver, log, url, name, settings, err);
+	if (!archive->dry || how & SC_ARCHIVE_UNCHECKED)
+		archiver->writable = archive->store;
 	if (rc == 0)
 		rc = sc_archive_check_apart(archive, err);
 	if (rc == 0)
@@ -153,14 +176,14 @@ int sc_archive_open_only(struct sc_log *log, const char *url, const char *name,
 	if (rc == 0 && archive->relocated)
 		rc = relocate(archive, err);
 	if (rc == 0)
-		rc = list(archive, how, err);
+		rc = list(archiver, how, err);
 	if (rc == 0 && replaces_record && !archive->epoch.epoch) {
 		if (archive->starts_anew)
 			warn_of_unknown_archive(archive);
 		else
 			rc = check_not_empty(archive, err);
 	}
-	return finish(archive, rc, ret_archive);
+	return finish(archiver, rc, ret_archive);
 }
 
 int sc_archive_warn_of_holes(const struct sc_archive *archive, const char *action,
@@ -235,24 +258,25 @@ static int start_over(struct sc_archive *archive, struct sc_err *err)
 	return rc;
 }
 
-static int claim_empty(struct sc_archive *archive, unsigned how, struct sc_err *err)
+static int claim_empty(struct sc_archiver *archiver, unsigned how, struct sc_err *err)
 {
+	struct sc_archive *archive = &archiver->archive;
 	int rc = how & SC_ARCHIVE_NEW || (archive->record.pending && !archive->record.end)
 			 ? start_over(archive, err)
 			 : sc_holdings_check_present(archive, err);
 
-	archive->role = sc_archive_is_dry(archive) ? SC_ROLE_DRY_OWNER : SC_ROLE_OWNER;
+	archive->role = SC_ROLE_OWNER;
 	archive->tail_bytes = 0;
 	if (rc == 0)
 		rc = sc_holdings_confirm(archive, true, err);
-	if (rc < 0 || sc_archive_is_dry(archive))
+	if (rc < 0 || archive->dry)
 		return rc;
-	rc = sc_store_check_conditions(sc_archive_writable(archive), archive->prefix, err);
+	rc = sc_store_check_conditions(sc_archive_writable(archiver), archive->prefix, err);
 	/* Readers of a log with deleted rows open its archive as soon as the claim records it. */
 	if (rc == 0 && sc_settings_of(archive->log)->floor.rows)
-		rc = sc_archive_create_settings(archive, err);
+		rc = sc_archive_create_settings(archiver, err);
 	if (rc == 0)
-		rc = sc_archive_take_over(archive, err);
+		rc = sc_archive_take_over(archiver, err);
 	return rc == SC_E_BUSY ? sc_archive_fence(archive, err) : rc; /* names the winner */
 }
 
@@ -262,13 +286,13 @@ static int admit_observer(struct sc_archive *archive, struct sc_err *err)
 	const struct sc_ranges *held = &record->held;
 	int rc = 0;
 
-	if (archive->epoch.epoch < archive->least_epoch)
+	if (archive->epoch.epoch < archive->holdings->least_epoch)
 		return sc_holdings_refuse_other(archive, &archive->epoch, err);
 	if (!sc_archive_observes(archive)) {
 		sc_archive_observe(archive);
 		rc = sc_archive_refresh(archive, err);
 	}
-	archive->unsaved = record->epoch || !record->owner[0];
+	archive->holdings->unsaved = record->epoch || !record->owner[0];
 	if (!record->owner[0])
 		sc_uuid(record->owner); /* a name that owns nothing */
 	record->epoch = 0;
@@ -279,14 +303,15 @@ static int admit_observer(struct sc_archive *archive, struct sc_err *err)
 	return rc < 0 ? rc : sc_holdings_confirm(archive, false, err);
 }
 
-static int admit(struct sc_archive *archive, unsigned how, struct sc_err *err)
+static int admit(struct sc_archiver *archiver, unsigned how, struct sc_err *err)
 {
+	struct sc_archive *archive = &archiver->archive;
 	struct sc_archive_record *record = &archive->record;
 	bool is_owner = strcmp(archive->epoch.owner, record->owner) == 0;
 	int rc;
 
 	if (!archive->epoch.epoch)
-		return claim_empty(archive, how, err);
+		return claim_empty(archiver, how, err);
 	if (may_observe(archive, how) && (!is_owner || sc_archive_observes(archive)) &&
 	    !strcmp(archive->epoch.stream_id, archive->stream_id))
 		return admit_observer(archive, err);
@@ -297,7 +322,7 @@ static int admit(struct sc_archive *archive, unsigned how, struct sc_err *err)
 		rc = sc_holdings_confirm(archive, false, err);
 	if (rc == 0)
 		sc_holdings_warn_if_unmatched(archive);
-	if (rc < 0 || sc_archive_is_dry(archive) || !(archive->relocated || record->pending))
+	if (rc < 0 || archive->dry || !(archive->relocated || record->pending))
 		return rc;
 	record->pending = false;
 	return sc_holdings_write(archive, err);
@@ -305,44 +330,43 @@ static int admit(struct sc_archive *archive, unsigned how, struct sc_err *err)
 
 int sc_archive_open_log(struct sc_log *log, const char *url,
 			const struct sc_store_settings *settings, unsigned how,
-			struct sc_archive **ret_archive, struct sc_err *err)
+			struct sc_archiver **ret_archive, struct sc_err *err)
 {
-	struct sc_archive *archive = NULL;
-	int rc = sc_archive_open_only(log, url, sc_log_name(log), settings, how, &archive, err);
+	struct sc_archiver *archiver = NULL;
+	int rc = sc_archive_open_only(log, url, sc_log_name(log), settings, how, &archiver, err);
 
-	if (archive)
-		rc = admit(archive, how, err);
-	if (archive && rc == 0 && !sc_archive_is_dry(archive) && !sc_archive_observes(archive))
-		sc_archive_sweep(archive);
+	if (archiver)
+		rc = admit(archiver, how, err);
+	if (archiver && rc == 0 && sc_archive_owns(&archiver->archive))
+		sc_archive_sweep(archiver);
 	if (rc < 0 && rc != SC_E_USAGE && !(how & SC_ARCHIVE_DRY))
 		sc_archive_status_fail_first(log);
-	return finish(archive, rc, ret_archive);
+	return finish(archiver, rc, ret_archive);
 }
 
 int sc_archive_open_owned(struct sc_log *log, const struct sc_store_settings *settings,
-			  unsigned how, struct sc_archive **ret_archive, struct sc_err *err)
+			  unsigned how, struct sc_archiver **ret_archive, struct sc_err *err)
 {
 	struct sc_archive_record record = { .epoch = 0 };
-	struct sc_archive *archive = NULL;
+	struct sc_archiver *archiver = NULL;
 	int rc = sc_archive_record_read(log, &record, err);
 
-	if (rc == 0 && record.url[0]) {
+	if (rc == 0 && record.url[0])
 		rc = sc_archive_open_only(log, SC_RECORD_DIRECTORY(&record),
-					  sc_archive_record_name(&record), settings, how, &archive,
+					  sc_archive_record_name(&record), settings, how, &archiver,
 					  err);
-	}
 	/* A renamed log cannot be told from a copy of one that still writes there. */
-	if (archive && !sc_archive_observes(archive) && record.epoch &&
+	if (archiver && !sc_archive_observes(&archiver->archive) && record.epoch &&
 	    strcmp(sc_archive_record_name(&record), sc_log_name(log)) != 0)
-		rc = sc_holdings_refuse_renamed(archive, err);
-	else if (archive)
-		rc = admit(archive, how, err);
+		rc = sc_holdings_refuse_renamed(&archiver->archive, err);
+	else if (archiver)
+		rc = admit(archiver, how, err);
 	sc_archive_record_done(&record);
-	return finish(archive, rc, ret_archive);
+	return finish(archiver, rc, ret_archive);
 }
 
 int sc_archive_open_recorded(struct sc_log *log, const struct sc_store_settings *settings,
-			     unsigned how, struct sc_archive **ret_archive, struct sc_err *err)
+			     unsigned how, struct sc_archiver **ret_archive, struct sc_err *err)
 {
 	int rc = sc_archive_open_owned(log, settings, how, ret_archive, err);
 
@@ -352,8 +376,7 @@ int sc_archive_open_recorded(struct sc_log *log, const struct sc_store_settings 
 			err,
 			"the log is archived, so no rows are removed without --drop-unarchived%s%s",
 			err->next[0] ? "; " : "", sc_err_advice(err));
-	if (rc >= 0 && *ret_archive && !sc_archive_is_dry(*ret_archive) &&
-	    !sc_archive_observes(*ret_archive))
+	if (rc >= 0 && *ret_archive && sc_archive_owns(&(*ret_archive)->archive))
 		sc_archive_sweep(*ret_archive);
 	return rc;
 }

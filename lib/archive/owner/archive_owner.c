@@ -29,9 +29,10 @@ static int epoch_text(const struct sc_archive *archive, const struct sc_archive_
 	return sc_jsonw_finish_line(&w);
 }
 
-int sc_archive_write_epoch(struct sc_archive *archive, const struct sc_archive_epoch *now,
+int sc_archive_write_epoch(struct sc_archiver *archiver, const struct sc_archive_epoch *now,
 			   struct sc_err *err)
 {
+	struct sc_archive *archive = &archiver->archive;
 	const char *condition = archive->epoch.etag[0] ? archive->epoch.etag : SC_STORE_ABSENT;
 	struct sc_store_info info;
 	struct sc_bytes text;
@@ -40,7 +41,7 @@ int sc_archive_write_epoch(struct sc_archive *archive, const struct sc_archive_e
 	sc_bytes_init(&text, 64u << 10);
 	rc = epoch_text(archive, now, &text)
 		     ? sc_err_nomem(err, TRIED)
-		     : sc_store_put(sc_archive_writable(archive),
+		     : sc_store_put(sc_archive_writable(archiver),
 				    SC_NAME_KEY(archive, SC_ARCHIVE_EPOCH), text.data, text.len,
 				    condition, &info, err);
 	sc_bytes_done(&text);
@@ -71,7 +72,7 @@ void sc_archive_next_epoch(const struct sc_archive *archive, struct sc_archive_e
 	memcpy(now->stream_id, archive->stream_id, sizeof(now->stream_id));
 	sc_uuid(now->owner);
 	own_host(now->host);
-	now->epoch = MAX(now->epoch, archive->least_epoch) + 1;
+	now->epoch = MAX(now->epoch, archive->holdings->least_epoch) + 1;
 	now->since_us = sc_wall_us();
 	if (now->floor == 0)
 		now->floor = 1;
@@ -109,10 +110,10 @@ static uint64_t due_start(struct sc_archive *archive)
 	return sc_archive_find_row(archive, 0, &start, NULL, &ignored) == 1 ? start : 0;
 }
 
-int sc_archive_record_start(struct sc_archive *archive, struct sc_err *err)
+int sc_archive_record_start(struct sc_archiver *archiver, struct sc_err *err)
 {
-	const uint64_t start = archive->role == SC_ROLE_OWNER ? due_start(archive)
-							      : archive->epoch.start;
+	struct sc_archive *archive = &archiver->archive;
+	const uint64_t start = sc_archive_owns(archive) ? due_start(archive) : archive->epoch.start;
 	struct sc_archive_epoch now;
 	int rc;
 
@@ -122,11 +123,12 @@ int sc_archive_record_start(struct sc_archive *archive, struct sc_err *err)
 	now = archive->epoch;
 	now.start = start;
 	archive->listed_anew = true;
-	return rc < 0 ? rc : sc_archive_write_epoch(archive, &now, err);
+	return rc < 0 ? rc : sc_archive_write_epoch(archiver, &now, err);
 }
 
-int sc_archive_take_over(struct sc_archive *archive, struct sc_err *err)
+int sc_archive_take_over(struct sc_archiver *archiver, struct sc_err *err)
 {
+	struct sc_archive *archive = &archiver->archive;
 	struct sc_archive_record *r = &archive->record;
 	struct sc_archive_epoch now = archive->epoch;
 	int rc;
@@ -139,31 +141,31 @@ int sc_archive_take_over(struct sc_archive *archive, struct sc_err *err)
 		now.start = due_start(archive);
 	rc = sc_holdings_write(archive, err);
 	if (rc == 0)
-		rc = sc_archive_write_epoch(archive, &now, err);
+		rc = sc_archive_write_epoch(archiver, &now, err);
 	if (rc < 0)
 		return rc;
 	r->pending = false;
-	archive->unsaved = true;
+	archiver->holdings.unsaved = true;
 	(void)sc_holdings_write(archive, NULL); /* or the next run does it */
 	return 0;
 }
 
-int sc_archive_wrest(struct sc_archive *archive, struct sc_err *err)
+int sc_archive_wrest(struct sc_archiver *archiver, struct sc_err *err)
 {
-	int rc = sc_archive_take_over(archive, err);
+	int rc = sc_archive_take_over(archiver, err);
 
 	/* not there: who has it began a run, and swept away what we were writing */
 	for (int i = 0; i < 8 && (rc == SC_E_BUSY || rc == SC_E_NOLOG); i++) {
 		struct sc_archive_epoch now;
 
-		rc = sc_archive_read_epoch(archive, &now, err);
+		rc = sc_archive_read_epoch(&archiver->archive, &now, err);
 		if (rc < 0)
 			return rc;
-		if (now.epoch >= archive->record.epoch)
-			return sc_archive_fence(archive,
+		if (now.epoch >= archiver->archive.record.epoch)
+			return sc_archive_fence(&archiver->archive,
 						err); /* another one was faster: says who */
-		archive->epoch = now;                 /* who has it had something to say */
-		rc = sc_archive_take_over(archive, err);
+		archiver->archive.epoch = now;        /* who has it had something to say */
+		rc = sc_archive_take_over(archiver, err);
 	}
 	return rc;
 }
@@ -232,8 +234,10 @@ static int fetch_list(struct sc_archive *archive, const char *key, uint64_t *ret
 }
 
 /* Once: SC_E_BUSY when somebody else replaced it meanwhile. */
-static int publish_once(struct sc_archive *archive, const struct sc_bytes *text, struct sc_err *err)
+static int publish_once(struct sc_archiver *archiver, const struct sc_bytes *text,
+			struct sc_err *err)
 {
+	struct sc_archive *archive = &archiver->archive;
 	uint64_t epoch = 0, hash = XXH3_64bits(text->data, text->len);
 	bool cached = archive->list_etag[0] != 0;
 	struct sc_store_info info;
@@ -248,7 +252,7 @@ static int publish_once(struct sc_archive *archive, const struct sc_bytes *text,
 	if (rc == 0 && epoch > archive->epoch.epoch)
 		rc = SC_E_BUSY;
 	if (rc == 0 && hash != archive->list_hash) {
-		rc = sc_store_put(sc_archive_writable(archive), key, text->data, text->len,
+		rc = sc_store_put(sc_archive_writable(archiver), key, text->data, text->len,
 				  archive->list_etag[0] ? archive->list_etag : SC_STORE_ABSENT,
 				  &info, err);
 		if (rc == 0)
@@ -263,47 +267,48 @@ static int publish_once(struct sc_archive *archive, const struct sc_bytes *text,
 	return rc;
 }
 
-static int publish_list(struct sc_archive *archive, const struct sc_pages *head,
+static int publish_list(struct sc_archiver *archiver, const struct sc_pages *head,
 			const struct sc_archive_items *entries, struct sc_err *err)
 {
 	struct sc_bytes text;
 	int rc = SC_E_BUSY;
 
 	sc_bytes_init(&text, SC_ARCHIVE_JSON_MAX);
-	if (list_text(archive, head, entries, &text))
+	if (list_text(&archiver->archive, head, entries, &text))
 		rc = sc_err_nomem(err, TRIED);
 	for (int i = 0; i < 3 && rc == SC_E_BUSY; i++)
-		rc = publish_once(archive, &text, err);
+		rc = publish_once(archiver, &text, err);
 	if (rc == SC_E_BUSY) {
 		sc_err_set(err, SC_E_DATA, TRIED, "another writer keeps replacing its list.json");
-		sc_err_on(err, "archive", archive->url);
+		sc_err_on(err, "archive", archiver->archive.url);
 		sc_err_next(err, "stop that writer");
 		rc = SC_E_DATA;
 	}
 	sc_bytes_done(&text);
 	if (rc < 0)
 		return rc;
-	archive->listed_anew = false;
-	sc_archive_note_written(archive, SC_FILE_LIST);
+	archiver->archive.listed_anew = false;
+	sc_archive_note_written(&archiver->archive, SC_FILE_LIST);
 	return 0;
 }
 
-int sc_archive_publish(struct sc_archive *archive, struct sc_err *err)
+int sc_archive_publish(struct sc_archiver *archiver, struct sc_err *err)
 {
+	struct sc_archive *archive = &archiver->archive;
 	struct sc_archive_items entries = { .items = NULL };
 	struct sc_pages head = { .items = NULL };
 	int rc;
 
-	if (sc_archive_is_dry(archive) || !archive->listed_anew)
+	if (archive->dry || !archive->listed_anew)
 		return 0;
 	rc = list_entries(archive, &entries, err);
 	if (rc == 0 && (archive->epoch.paged || archive->pages.present ||
 			entries.count > sc_page_sizes().flat_max))
-		rc = sc_pages_write(archive, &entries, &head, err);
+		rc = sc_pages_write(archiver, &entries, &head, err);
 	if (rc == 0)
-		rc = publish_list(archive, &head, &entries, err);
+		rc = publish_list(archiver, &head, &entries, err);
 	if (rc == 0 && head.present)
-		rc = sc_pages_commit(archive, &head, err);
+		rc = sc_pages_commit(archiver, &head, err);
 	free(entries.items);
 	free(head.items);
 	return rc;

@@ -74,9 +74,10 @@ static int has_same_rows(struct sc_archive *archive, int fd, const struct sc_arc
  * level, or is one that the machine which we replaced had on its way, and which knew nothing of the
  * rows that come behind. Then ours takes its place.
  */
-static int replace_same(struct sc_archive *archive, int fd, const struct sc_archive_item *item,
+static int replace_same(struct sc_archiver *archiver, int fd, const struct sc_archive_item *item,
 			const char *path, const char *key, struct sc_err *err)
 {
+	struct sc_archive *archive = &archiver->archive;
 	struct sc_store_info info = { .size = 0 };
 	struct sc_err other;
 	int rc;
@@ -91,22 +92,23 @@ static int replace_same(struct sc_archive *archive, int fd, const struct sc_arch
 		return SC_E_DATA; /* ERR still has the failed comparison */
 	rc = sc_archive_fence(archive, err);
 	if (rc == 0)
-		rc = sc_store_put_fd(sc_archive_writable(archive), key, fd, 0, item->bytes,
+		rc = sc_store_put_fd(sc_archive_writable(archiver), key, fd, 0, item->bytes,
 				     info.etag, NULL, err);
 	return rc < 0 ? rc : sc_archive_compare(archive, fd, 0, item->bytes, path, key, err);
 }
 
 /* The object was read and is damaged, and the log's file is intact. */
-static int replace_damaged(struct sc_archive *archive, int fd, struct sc_archive_item *item,
+static int replace_damaged(struct sc_archiver *archiver, int fd, struct sc_archive_item *item,
 			   const char *key, struct sc_err *err)
 {
+	struct sc_archive *archive = &archiver->archive;
 	struct sc_store_info info;
 	int rc = sc_store_head(archive->store, key, &info, err);
 
 	if (rc == 0)
 		rc = sc_archive_fence(archive, err);
 	if (rc == 0)
-		rc = sc_store_put_fd(sc_archive_writable(archive), key, fd, 0, item->bytes,
+		rc = sc_store_put_fd(sc_archive_writable(archiver), key, fd, 0, item->bytes,
 				     info.etag, NULL, err);
 	if (rc == 0)
 		sc_archive_drop_items(&archive->damaged, &(struct sc_archive_items){ item, 1, 1 });
@@ -114,24 +116,24 @@ static int replace_damaged(struct sc_archive *archive, int fd, struct sc_archive
 }
 
 /* The file FD, whose rows ITEM describes. THERE: an object with its name is listed. */
-static int put_segment(struct sc_archive *archive, int fd, struct sc_archive_item *item,
+static int put_segment(struct sc_archiver *archiver, int fd, struct sc_archive_item *item,
 		       const char *path, bool *there, struct sc_err *err)
 {
-	const char *key = SC_ITEM_KEY(archive, item);
-	int rc = *there ? SC_E_BUSY : sc_archive_fence(archive, err);
+	const char *key = SC_ITEM_KEY(&archiver->archive, item);
+	int rc = *there ? SC_E_BUSY : sc_archive_fence(&archiver->archive, err);
 
-	if (rc == 0 && archive->unswept)
-		sc_archive_sweep_store(archive);
+	if (rc == 0 && archiver->unswept)
+		sc_archive_sweep_store(archiver);
 	if (rc == 0)
-		rc = sc_store_put_fd(sc_archive_writable(archive), key, fd, 0, item->bytes,
+		rc = sc_store_put_fd(sc_archive_writable(archiver), key, fd, 0, item->bytes,
 				     SC_STORE_ABSENT, NULL, err);
 	if (rc != SC_E_BUSY)
 		return rc;
-	if (sc_archive_has_item(&archive->damaged, item))
-		return replace_damaged(archive, fd, item, key, err);
+	if (sc_archive_has_item(&archiver->archive.damaged, item))
+		return replace_damaged(archiver, fd, item, key, err);
 	*there = true;
-	rc = sc_archive_compare(archive, fd, 0, item->bytes, path, key, err);
-	return rc == SC_E_DATA ? replace_same(archive, fd, item, path, key, err) : rc;
+	rc = sc_archive_compare(&archiver->archive, fd, 0, item->bytes, path, key, err);
+	return rc == SC_E_DATA ? replace_same(archiver, fd, item, path, key, err) : rc;
 }
 
 /* 1 and the open file; 0: it is damaged. AS_IS accepts damaged frames, so that the others get a copy. */
@@ -152,24 +154,25 @@ static int open_intact(struct sc_archive *archive, const struct sc_sealed *segme
 }
 
 /* ITEM has the log's bytes now, so an entry with its name may have the size of a replaced object. */
-static int list_verified(struct sc_archive *archive, const struct sc_sealed *segment,
+static int list_verified(struct sc_archiver *archiver, const struct sc_sealed *segment,
 			 const struct sc_archive_item *item, struct sc_err *err)
 {
 	struct sc_archive_item *listed;
-	int rc = sc_archive_add(archive, item, err);
+	int rc = sc_archive_add(&archiver->archive, item, err);
 
-	if (rc < 0 || !find_listed(archive, segment)) /* a larger object hides it */
+	if (rc < 0 || !find_listed(&archiver->archive, segment)) /* a larger object hides it */
 		return rc;
-	listed = &archive->items[sc_archive_item_of(archive, item->last)];
+	listed = &archiver->archive.items[sc_archive_item_of(&archiver->archive, item->last)];
 	listed->bytes = item->bytes;
 	listed->resized = false;
-	return sc_ranges_add(&archive->uploaded, item->first, item->last + 1, err);
+	return sc_ranges_add(&archiver->uploaded, item->first, item->last + 1, err);
 }
 
 /* One segment into the archive, and into the record. */
-static int push_one(struct sc_archive *archive, const struct sc_sealed *segment, bool as_is,
+static int push_one(struct sc_archiver *archiver, const struct sc_sealed *segment, bool as_is,
 		    enum sc_archive_act *ret_act, struct sc_err *err)
 {
+	struct sc_archive *archive = &archiver->archive;
 	struct sc_archive_item item = { .first = segment->first,
 					.last = segment->last,
 					.first_us = segment->first_us,
@@ -186,16 +189,16 @@ static int push_one(struct sc_archive *archive, const struct sc_sealed *segment,
 	*ret_act = SC_ARCHIVE_UNREADABLE;
 	rc = open_intact(archive, segment, as_is, path, &fd, &item.bytes, err);
 	if (rc == 1) {
-		rc = there ? 0 : sc_pages_announce(archive, &item, err);
+		rc = there ? 0 : sc_pages_announce(archiver, &item, err);
 		if (rc == 0)
-			rc = put_segment(archive, fd, &item, path, &there, err);
+			rc = put_segment(archiver, fd, &item, path, &there, err);
 		*ret_act = there ? SC_ARCHIVE_FOUND : SC_ARCHIVE_UPLOADED;
 	}
 	sc_close(&fd);
 	archive->listed_anew = true;
 	if (rc < 0 || *ret_act == SC_ARCHIVE_UNREADABLE)
 		return rc;
-	rc = list_verified(archive, segment, &item, err);
+	rc = list_verified(archiver, segment, &item, err);
 	if (rc == 0)
 		rc = sc_holdings_add(archive, segment->first, segment->next, err);
 	if (rc == 0 && archive->record.end <= segment->last)
@@ -210,7 +213,7 @@ static bool was_accepted(struct sc_archive *archive, uint64_t first, uint64_t la
 	struct sc_err ignored;
 	bool accepted;
 
-	if (!sc_archive_is_dry(archive))
+	if (!archive->dry)
 		(void)sc_archive_losses_learn(archive, &ignored);
 	accepted = sc_losses_read(archive->log, &losses, &ignored) == 0 &&
 		   sc_ranges_reach(&losses.rows[SC_LOSS_ACCEPTED], first) > last;
@@ -302,10 +305,11 @@ static int unfold_due(struct sc_archive *archive, const struct sc_archive_option
 }
 
 /* OFFLINE gets the error of an object that cannot be compared, which delays no other upload. */
-static int push_all(struct sc_archive *archive, const struct sc_archive_options *o,
+static int push_all(struct sc_archiver *archiver, const struct sc_archive_options *o,
 		    const struct sc_sealed *items, size_t count, bool *ret_stopped,
 		    struct sc_err *offline, struct sc_err *err)
 {
+	struct sc_archive *archive = &archiver->archive;
 	uint64_t done = 0, total = 0;
 	size_t first_due = count;
 	int rc = 0;
@@ -331,8 +335,8 @@ static int push_all(struct sc_archive *archive, const struct sc_archive_options 
 		}
 		if (i == 0)
 			tell_skipped(archive, s, o);
-		if (!sc_archive_is_dry(archive))
-			rc = push_one(archive, s, accepted && !has_any_row(archive, s), &act, err);
+		if (!archive->dry)
+			rc = push_one(archiver, s, accepted && !has_any_row(archive, s), &act, err);
 		if (rc < 0 && sc_err_has_cause(err, SC_CAUSE_OFFLINE)) {
 			*offline = *err;
 			sc_err_clear(err);
@@ -348,9 +352,10 @@ static int push_all(struct sc_archive *archive, const struct sc_archive_options 
 	return rc;
 }
 
-static int put_rebuilt(struct sc_archive *archive, const struct sc_rebuilt *rebuilt, uint64_t epoch,
-		       const struct sc_archive_options *o, struct sc_err *err)
+static int put_rebuilt(struct sc_archiver *archiver, const struct sc_rebuilt *rebuilt,
+		       uint64_t epoch, const struct sc_archive_options *o, struct sc_err *err)
 {
+	struct sc_archive *archive = &archiver->archive;
 	const struct sc_segment_info *info = sc_segment_info(rebuilt->segment);
 	struct sc_archive_item item = {
 		.first = info->first, .last = info->last, .epoch = epoch, .bytes = info->file_bytes
@@ -363,7 +368,7 @@ static int put_rebuilt(struct sc_archive *archive, const struct sc_rebuilt *rebu
 	    epoch == sc_archive_tag(archive))
 		return 0;
 	archive->listed_anew = true;
-	rc = put_segment(archive, rebuilt->fd, &item, "memory", &there, err);
+	rc = put_segment(archiver, rebuilt->fd, &item, "memory", &there, err);
 	if (rc == 0)
 		rc = sc_archive_add(archive, &item, err);
 	if (rc == 0)
@@ -372,9 +377,10 @@ static int put_rebuilt(struct sc_archive *archive, const struct sc_rebuilt *rebu
 }
 
 /* Replaces the lost segments whose rows the log has deleted, if pieces still have them. */
-static int rebuild_lost(struct sc_archive *archive, const struct sc_archive_options *o,
+static int rebuild_lost(struct sc_archiver *archiver, const struct sc_archive_options *o,
 			struct sc_err *err)
 {
+	struct sc_archive *archive = &archiver->archive;
 	int rc = sc_archive_update_unseen(archive, err);
 
 	for (size_t i = 0; rc == 0 && i < archive->unseen.count; i++) {
@@ -384,7 +390,7 @@ static int rebuild_lost(struct sc_archive *archive, const struct sc_archive_opti
 		if (lost.first < sc_settings_of(archive->log)->floor.offset)
 			rc = sc_rebuilt_open(archive, &lost, &rebuilt, err);
 		if (rc == 1)
-			rc = put_rebuilt(archive, &rebuilt, lost.epoch, o, err);
+			rc = put_rebuilt(archiver, &rebuilt, lost.epoch, o, err);
 		sc_rebuilt_close(&rebuilt);
 	}
 	return rc;
@@ -463,10 +469,11 @@ static void forget_offset_gaps(struct sc_archive *archive)
 	lost->count = kept;
 }
 
-int sc_archive_push(struct sc_archive *archive, const struct sc_archive_options *options,
+int sc_archive_push(struct sc_archiver *archiver, const struct sc_archive_options *options,
 		    struct sc_err *err)
 {
-	bool stopped = false, writes = !sc_archive_is_dry(archive);
+	struct sc_archive *archive = &archiver->archive;
+	bool stopped = false, writes = !archive->dry;
 	struct sc_sealed *items = NULL;
 	struct sc_err own, offline = { .code = 0 };
 	size_t count = 0;
@@ -476,19 +483,19 @@ int sc_archive_push(struct sc_archive *archive, const struct sc_archive_options 
 	if (writes && archive->epoch.needs_rewrite)
 		rc = sc_archive_fence(archive, err);
 	if (rc == 0 && writes && archive->epoch.needs_rewrite)
-		rc = sc_archive_write_epoch(archive, &archive->epoch, err);
+		rc = sc_archive_write_epoch(archiver, &archive->epoch, err);
 	if (rc == 0)
-		rc = sc_archive_put_log(archive, writes, err);
+		rc = sc_archive_put_log(archiver, writes, err);
 	if (rc == 0)
-		rc = sc_archive_record_start(archive, err);
+		rc = sc_archive_record_start(archiver, err);
 	if (rc == 0)
 		rc = sc_holdings_candidates(archive, &items, &count, err);
 	if (rc == 0)
 		rc = unfold_due(archive, options, items, count, err);
 	if (rc == 0)
-		rc = push_all(archive, options, items, count, &stopped, &offline, err);
+		rc = push_all(archiver, options, items, count, &stopped, &offline, err);
 	if (rc == 0 && writes && !stopped)
-		rc = rebuild_lost(archive, options, err);
+		rc = rebuild_lost(archiver, options, err);
 	if (rc == 0 && writes)
 		rc = sc_pages_prepare(archive, err);
 	if (rc == 0 && writes && !stopped)
@@ -496,9 +503,9 @@ int sc_archive_push(struct sc_archive *archive, const struct sc_archive_options 
 	if (rc == 0 && options->damage)
 		rc = note_unreadable(archive, &options->damage->found[SC_RETAIN_LOCAL], err);
 	if (rc == 0)
-		rc = sc_archive_publish(archive, err);
+		rc = sc_archive_publish(archiver, err);
 	if (rc == 0 && !stopped)
-		rc = sc_archive_unship(archive, err);
+		rc = sc_archive_unship(archiver, err);
 	if (rc == 0 && offline.code) {
 		*err = offline;
 		rc = offline.code;

@@ -68,13 +68,13 @@ static int is_within_journal(struct sc_log *log, const struct sc_log_state *stat
  * Whether ITEM is known to be the log's own file. A copy of its directory writes in the same epoch, and a
  * replica's push keeps any object that has its rows.
  */
-static bool is_own_segment(const struct sc_archive *archive, const struct sc_log_state *state,
+static bool is_own_segment(const struct sc_archiver *archiver, const struct sc_log_state *state,
 			   const struct sc_archive_item *item)
 {
-	if (item->epoch != sc_archive_tag(archive))
+	if (item->epoch != sc_archive_tag(&archiver->archive))
 		return false;
-	if (sc_log_store(archive->log))
-		return sc_ranges_reach(&archive->uploaded, item->first) > item->last;
+	if (sc_log_store(archiver->archive.log))
+		return sc_ranges_reach(&archiver->uploaded, item->first) > item->last;
 	return item->last < state->sealed_next || item->last < state->floor;
 }
 
@@ -101,24 +101,25 @@ static int has_other_chain(struct sc_archive *archive, struct sc_err *err)
  * Whether the archive ends with an object of another copy of the log, which got the same rows in other
  * commits or journals. The log's blocks cannot follow that, so it must first upload a segment. 1, 0.
  */
-static int is_crossed(struct sc_archive *archive, const struct sc_log_state *state,
+static int is_crossed(struct sc_archiver *archiver, const struct sc_log_state *state,
 		      struct sc_err *err)
 {
+	struct sc_archive *archive = &archiver->archive;
 	const struct sc_archive_item *item;
 	int rc;
 
-	if (state->sealed_next < archive->crossed_next)
+	if (state->sealed_next < archiver->holdings.crossed_next)
 		return 1;
 	if (!archive->count)
 		return 0;
 	item = &archive->items[archive->count - 1];
-	if (archive->chained == item->last || is_own_segment(archive, state, item))
+	if (archiver->chained == item->last || is_own_segment(archiver, state, item))
 		return 0;
 	rc = is_within_journal(archive->log, state, item->last, err);
 	if (rc == 0)
 		rc = has_other_chain(archive, err);
 	if (rc == 0)
-		archive->chained = item->last;
+		archiver->chained = item->last;
 	return rc;
 }
 
@@ -143,10 +144,10 @@ static uint64_t merge_from(const struct sc_archive *archive, const struct sc_log
  * Deletes the pieces that ITEM replaces. This needs no gate: after pass_earlier_pieces, all their rows are
  * in the blocks of ITEM, which were just verified in the log's journal.
  */
-static int remove_covered(struct sc_archive *archive, const struct sc_archive_item *item,
+static int remove_covered(struct sc_archiver *archiver, const struct sc_archive_item *item,
 			  struct sc_err *err)
 {
-	const struct sc_archive_items *ships = &archive->ships;
+	const struct sc_archive_items *ships = &archiver->archive.ships;
 	int rc = 0;
 
 	for (size_t i = 0; rc == 0 && i < ships->count; i++) {
@@ -155,15 +156,16 @@ static int remove_covered(struct sc_archive *archive, const struct sc_archive_it
 		if (old->first < item->first || old->last > item->last ||
 		    (old->first == item->first && old->last == item->last))
 			continue;
-		rc = sc_archive_delete_spare(archive, SC_ITEM_KEY(archive, old), err);
+		rc = sc_archive_delete_spare(archiver, SC_ITEM_KEY(&archiver->archive, old), err);
 	}
 	return rc < 0 ? rc : 0;
 }
 
 /* 1; 0: its journal is gone. */
-static int put_piece(struct sc_archive *archive, const struct sc_piece *piece,
+static int put_piece(struct sc_archiver *archiver, const struct sc_piece *piece,
 		     const struct sc_archive_item *item, struct sc_err *err)
 {
+	struct sc_archive *archive = &archiver->archive;
 	char path[PATH_MAX], key[SC_ARCHIVE_KEY];
 	int fd = -1, rc = sc_blocks_open(archive->log, piece, &fd, path, err);
 
@@ -172,7 +174,7 @@ static int put_piece(struct sc_archive *archive, const struct sc_piece *piece,
 	sc_archive_key(archive, item, key);
 	rc = sc_archive_fence(archive, err);
 	if (rc == 0)
-		rc = sc_store_put_fd(sc_archive_writable(archive), key, fd, piece->from,
+		rc = sc_store_put_fd(sc_archive_writable(archiver), key, fd, piece->from,
 				     item->bytes, SC_STORE_ABSENT, NULL, err);
 	if (rc == SC_E_BUSY) /* a ship that died left it, or it is no work of ours */
 		rc = sc_archive_compare(archive, fd, piece->from, item->bytes, path, key, err);
@@ -181,25 +183,25 @@ static int put_piece(struct sc_archive *archive, const struct sc_piece *piece,
 	if (rc == 0)
 		rc = sc_archive_fence(archive, err);
 	if (rc == 0)
-		rc = remove_covered(archive, item, err);
+		rc = remove_covered(archiver, item, err);
 	if (rc == 0)
 		rc = sc_archive_shelve(&archive->ships, item, err);
 	return rc < 0 ? rc : 1;
 }
 
-static int ship_piece(struct sc_archive *archive, const struct sc_piece *piece,
+static int ship_piece(struct sc_archiver *archiver, const struct sc_piece *piece,
 		      const struct sc_archive_options *o, struct sc_err *err)
 {
 	struct sc_archive_item item = { .first = piece->first,
 					.last = piece->last,
-					.epoch = sc_archive_tag(archive),
+					.epoch = sc_archive_tag(&archiver->archive),
 					.bytes = piece->to - piece->from,
 					.piece = true };
-	int rc = sc_archive_is_dry(archive) ? 1 : put_piece(archive, piece, &item, err);
+	int rc = archiver->archive.dry ? 1 : put_piece(archiver, piece, &item, err);
 
 	if (rc != 1)
 		return rc;
-	archive->shipped_next = sc_archive_past(&archive->epoch, piece->last + 1);
+	archiver->shipped_next = sc_archive_past(&archiver->archive.epoch, piece->last + 1);
 	sc_archive_tell(o, SC_ARCHIVE_SHIPPED, item.first, item.last, item.bytes);
 	return 1;
 }
@@ -219,10 +221,10 @@ static uint64_t pass_earlier_pieces(const struct sc_archive *archive, uint64_t s
 	return sc_archive_shipped_reach(archive, ships->items[earlier - 1].last + 1);
 }
 
-static int ship_from(struct sc_archive *archive, const struct sc_log_state *state, uint64_t start,
+static int ship_from(struct sc_archiver *archiver, const struct sc_log_state *state, uint64_t start,
 		     const struct sc_archive_options *o, struct sc_err *err)
 {
-	uint64_t merge = merge_from(archive, state);
+	uint64_t merge = merge_from(&archiver->archive, state);
 	int rc = 1;
 
 	if (merge >= state->sealed_next && merge && merge < start)
@@ -230,32 +232,37 @@ static int ship_from(struct sc_archive *archive, const struct sc_log_state *stat
 	while (rc == 1 && start < state->next_offset) {
 		uint64_t later;
 
-		rc = sc_blocks_next(archive->log, start, &archive->piece, err);
+		rc = sc_blocks_next(archiver->archive.log, start, &archiver->piece, err);
 		if (rc != 1)
 			break;
-		later = pass_earlier_pieces(archive, start, archive->piece.journal);
+		later = pass_earlier_pieces(&archiver->archive, start, archiver->piece.journal);
 		if (later > start)
-			archive->shipped_next = later;
+			archiver->shipped_next = later;
 		else
-			rc = ship_piece(archive, &archive->piece, o, err);
-		start = archive->shipped_next;
+			rc = ship_piece(archiver, &archiver->piece, o, err);
+		start = archiver->shipped_next;
 		if (rc == 1 && o->progress && !o->progress(o->arg, 0, 0))
 			break;
 	}
 	return rc < 0 ? rc : 0;
 }
 
-int sc_archive_ship(struct sc_archive *archive, const struct sc_archive_options *options,
+int sc_archive_ship(struct sc_archiver *archiver, const struct sc_archive_options *options,
 		    struct sc_err *err)
 {
+	struct sc_archive *archive = &archiver->archive;
 	struct sc_log_state state;
-	uint64_t start = archive->shipped_next;
+	uint64_t start;
 	int rc = sc_log_state(archive->log, &state, err);
 
-	if (!archive->confirmed_us)
+	if (archiver->listing != archive->listings)
+		archiver->shipped_next = archiver->sealed_seen = 0;
+	archiver->listing = archive->listings;
+	start = archiver->shipped_next;
+	if (!archiver->holdings.confirmed_us)
 		return rc; /* it has been refused */
-	if (rc == 0 && archive->foreseen_next > state.sealed_next)
-		state.sealed_next = archive->foreseen_next;
+	if (rc == 0 && archiver->foreseen_next > state.sealed_next)
+		state.sealed_next = archiver->foreseen_next;
 	if (rc < 0 || (start && state.next_offset <= start))
 		return rc;
 	if (sc_trimmed_is_in_journal(archive, &state))
@@ -267,31 +274,29 @@ int sc_archive_ship(struct sc_archive *archive, const struct sc_archive_options 
 			return rc;
 		start = sc_archive_shipped_reach(archive, start);
 	}
-	if (!sc_archive_is_dry(archive) && state.sealed_next &&
-	    archive->sealed_seen != state.sealed_next) {
+	if (!archive->dry && state.sealed_next && archiver->sealed_seen != state.sealed_next) {
 		rc = has_hole(archive, options->damage, err);
 		if (rc != 0)
 			return rc < 0 ? rc : 0;
-		archive->sealed_seen = state.sealed_next;
+		archiver->sealed_seen = state.sealed_next;
 	}
-	rc = sc_archive_is_dry(archive) ? 0 : is_crossed(archive, &state, err);
+	rc = archive->dry ? 0 : is_crossed(archiver, &state, err);
 	if (rc != 0)
 		return rc < 0 ? rc : 0;
 	if (start < state.sealed_next)
 		start = sc_archive_past(
 			&archive->epoch,
 			state.sealed_next); /* sealed, and pushed, before they could be shipped */
-	archive->shipped_next = start;
-	if (start < state.next_offset &&
-	    !sc_archive_is_dry(archive)) { /* a schema must arrive before its rows */
+	archiver->shipped_next = start;
+	if (start < state.next_offset && !archive->dry) { /* a schema must arrive before its rows */
 		rc = sc_log_reload(archive->log, err);
-		if (rc >= 0 && archive->log_version != sc_archive_log_version(archive->log))
-			rc = sc_archive_put_log(archive, true, err);
+		if (rc >= 0 && archiver->log_version != sc_archive_log_version(archive->log))
+			rc = sc_archive_put_log(archiver, true, err);
 	}
 	if (rc >= 0)
-		rc = sc_archive_record_start(archive, err);
+		rc = sc_archive_record_start(archiver, err);
 	if (rc >= 0)
-		rc = ship_from(archive, &state, start, options, err);
+		rc = ship_from(archiver, &state, start, options, err);
 	return sc_archive_explain(archive, rc, err);
 }
 
@@ -348,15 +353,17 @@ static int is_needed(struct sc_archive *archive, struct sc_archive_item piece, s
  * 1 if an earlier round has left the spare PIECE, and deleting is not permitted; 0. Asking with a name
  * that no object has spares the download of every segment since, which deleting real pieces requires.
  */
-static int is_undeletable(struct sc_archive *archive, const struct sc_archive_item *piece,
+static int is_undeletable(struct sc_archiver *archiver, const struct sc_archive_item *piece,
 			  struct sc_err *err)
 {
-	if (sc_ranges_overlap(&archive->uploaded, piece->last, piece->last + 1))
+	struct sc_archive *archive = &archiver->archive;
+
+	if (sc_ranges_overlap(&archiver->uploaded, piece->last, piece->last + 1))
 		return 0;
 	if (archive->damaged.count) /* only that download shows a damaged piece to be harmless */
 		return 0;
 	return sc_archive_delete_spare(
-		archive,
+		archiver,
 		SC_NAME_KEY(archive, SC_ARCHIVE_JOURNAL "permission-check" SC_ARCHIVE_BLOCKS), err);
 }
 
@@ -364,10 +371,10 @@ static int is_undeletable(struct sc_archive *archive, const struct sc_archive_it
  * Marks those below BELOW that segments have, and sets the offsets of REMOVAL to theirs.
  * 1: they cannot be deleted.
  */
-static int find_spare(struct sc_archive *archive, uint64_t below, struct sc_removal *removal,
+static int find_spare(struct sc_archiver *archiver, uint64_t below, struct sc_removal *removal,
 		      struct sc_err *err)
 {
-	struct sc_archive_items *ships = &archive->ships;
+	struct sc_archive_items *ships = &archiver->archive.ships;
 	int rc = 0;
 
 	for (size_t i = 0; rc >= 0 && i < ships->count; i++) {
@@ -376,9 +383,9 @@ static int find_spare(struct sc_archive *archive, uint64_t below, struct sc_remo
 		item->spare = false;
 		if (item->alone || item->last >= below)
 			continue;
-		rc = is_needed(archive, *item, err);
+		rc = is_needed(&archiver->archive, *item, err);
 		if (rc == 0 && !removal->first) {
-			rc = is_undeletable(archive, item, err);
+			rc = is_undeletable(archiver, item, err);
 			if (rc != 0)
 				return rc;
 		}
@@ -397,7 +404,8 @@ static int find_spare(struct sc_archive *archive, uint64_t below, struct sc_remo
 /* Deletes the spare pieces below NEXT, and those that count for nothing. */
 static int remove_spare(void *arg, uint64_t next, struct sc_err *err)
 {
-	struct sc_archive *archive = arg;
+	struct sc_archiver *archiver = arg;
+	struct sc_archive *archive = &archiver->archive;
 	struct sc_archive_items listed = { .items = NULL }, go = listed;
 	struct sc_archive_items *ships = &archive->ships;
 	size_t kept = 0;
@@ -418,7 +426,7 @@ static int remove_spare(void *arg, uint64_t next, struct sc_err *err)
 	if (rc == 0 && go.count) /* after the listing, which may show a new owner's pieces */
 		rc = sc_archive_fence(archive, err);
 	for (size_t i = 0; rc == 0 && i < go.count; i++)
-		rc = sc_archive_delete_spare(archive, SC_ITEM_KEY(archive, &go.items[i]), err);
+		rc = sc_archive_delete_spare(archiver, SC_ITEM_KEY(archive, &go.items[i]), err);
 	free(go.items);
 	if (rc < 0)
 		return rc;
@@ -430,28 +438,29 @@ static int remove_spare(void *arg, uint64_t next, struct sc_err *err)
 	return 0;
 }
 
-int sc_archive_unship(struct sc_archive *archive, struct sc_err *err)
+int sc_archive_unship(struct sc_archiver *archiver, struct sc_err *err)
 {
+	struct sc_archive *archive = &archiver->archive;
 	struct sc_removal removal = { .copy = SC_COPY_SPARE,
 				      .log = archive->log,
-				      .archive = archive,
+				      .archiver = archiver,
 				      .remove = remove_spare,
-				      .arg = archive };
+				      .arg = archiver };
 	struct sc_log_state state;
 	uint64_t next;
 	int rc = sc_log_state(archive->log, &state, err);
 
-	if (rc < 0 || sc_archive_is_dry(archive))
+	if (rc < 0 || archive->dry)
 		return rc;
-	if (archive->denied_next && archive->denied_next == state.sealed_next &&
+	if (archiver->denied_next && archiver->denied_next == state.sealed_next &&
 	    !archive->damaged.count)
 		return 0;
-	rc = find_spare(archive, state.sealed_next, &removal, err);
+	rc = find_spare(archiver, state.sealed_next, &removal, err);
 	if (rc == 1) {
-		archive->denied_next = state.sealed_next;
+		archiver->denied_next = state.sealed_next;
 		return 0;
 	}
 	if (rc == 0 && removal.first)
 		rc = sc_gate_remove(&removal, &next, err);
-	return rc == 0 && archive->strays ? remove_spare(archive, 0, err) : rc;
+	return rc == 0 && archive->strays ? remove_spare(archiver, 0, err) : rc;
 }

@@ -103,14 +103,14 @@ static int release_pieces(struct sc_archive *archive, uint64_t from, struct sc_e
 		if (first > last)
 			continue;
 		sc_err_set(err, SC_E_DATA,
-			   archive->accepts_loss ? "deleting shipped rows of" : TRIED,
+			   archive->holdings->accepts_loss ? "deleting shipped rows of" : TRIED,
 			   "it cannot read all of offsets %llu to %llu, and a take-over "
 			   "deletes their archived copy",
 			   (unsigned long long)first, (unsigned long long)last);
 		sc_log_err(archive->log, err);
 		sc_err_cause(err, SC_CAUSE_DAMAGED);
 		sc_err_range(err, first, last);
-		if (!archive->accepts_loss) {
+		if (!archive->holdings->accepts_loss) {
 			sc_err_next(
 				err,
 				"continue in a new directory with sc-log %s, or add --accept-loss",
@@ -135,8 +135,9 @@ static bool pieces_have_last_copy(const struct sc_archive *archive, uint64_t fro
 
 /* From where on nothing counts of what the other one put there, or will have: behind what was
  * proved to be in the log, too. */
-static int find_fork(struct sc_archive *archive, uint64_t *ret_from, struct sc_err *err)
+static int find_fork(struct sc_archiver *archiver, uint64_t *ret_from, struct sc_err *err)
 {
+	struct sc_archive *archive = &archiver->archive;
 	const struct sc_archive_items *ships = &archive->ships;
 	uint64_t sealed = archive->epoch.floor ? archive->epoch.floor : 1,
 		 gap = unused_gap(archive);
@@ -155,7 +156,7 @@ static int find_fork(struct sc_archive *archive, uint64_t *ret_from, struct sc_e
 		sealed = archive->items[archive->count - 1].last + 1;
 	if (pieces_have_last_copy(archive, sealed, log.floor))
 		return 0;
-	archive->crossed_next = 0;
+	archiver->holdings.crossed_next = 0;
 	/* Another copy may have got the same rows in other commits; then this log ships them again. */
 	for (size_t i = ships->count; i-- > 0 && ships->items[i].last >= sealed;) {
 		rc = sc_archive_blocks_chain(archive, &ships->items[i], &hash, err);
@@ -165,7 +166,7 @@ static int find_fork(struct sc_archive *archive, uint64_t *ret_from, struct sc_e
 			rc = sc_blocks_compare(archive->log, ships->items[i].last, &hash, err);
 		if (rc == SC_CHAIN_OTHER) {
 			*ret_from = sealed;
-			archive->disowned_next = ships->items[i].last + 1;
+			archiver->disowned_next = ships->items[i].last + 1;
 			rc = release_pieces(archive, sealed, err);
 		}
 		return MIN(rc, 0);
@@ -245,8 +246,9 @@ int sc_archive_too_often(const struct sc_archive *archive, struct sc_err *err)
 }
 
 /* Would it do? What is left out, as of now; nothing is changed. */
-static int foresee(struct sc_archive *archive, struct sc_archive_seizure *s, struct sc_err *err)
+static int foresee(struct sc_archiver *archiver, struct sc_archive_seizure *s, struct sc_err *err)
 {
+	struct sc_archive *archive = &archiver->archive;
 	struct sc_archive_epoch now = archive->epoch;
 	struct sc_archive_burn burn;
 	uint64_t jump, least, next;
@@ -254,7 +256,7 @@ static int foresee(struct sc_archive *archive, struct sc_archive_seizure *s, str
 	int rc = check_part(archive, err);
 
 	if (rc == 0 && s->dry && archive->epoch.epoch)
-		rc = find_fork(archive, &burn.from, err);
+		rc = find_fork(archiver, &burn.from, err);
 	if (rc == 0)
 		rc = find_jump(archive, s, &jump, &least, err);
 	if (rc == 0)
@@ -270,36 +272,37 @@ static int foresee(struct sc_archive *archive, struct sc_archive_seizure *s, str
 		return sc_archive_too_often(archive, err);
 	snprintf(s->host, sizeof(s->host), "%s", now.epoch ? now.host : "");
 	s->since_us = now.epoch ? now.since_us : 0;
-	s->epoch = MAX(now.epoch, archive->least_epoch) + (now.epoch ? 2 : 1);
+	s->epoch = MAX(now.epoch, archiver->holdings.least_epoch) + (now.epoch ? 2 : 1);
 	s->first = state.next_offset;
 	s->next = next;
 	return 0;
 }
 
 /* It was not to be: who had it has it again, if it is still as we left it. */
-static void give_back(struct sc_archive *archive, const struct sc_archive_epoch *was)
+static void give_back(struct sc_archiver *archiver, const struct sc_archive_epoch *was)
 {
 	for (int i = 0; i < TRIES; i++)
-		if (sc_archive_write_epoch(archive, was, NULL) != SC_E_NOLOG)
+		if (sc_archive_write_epoch(archiver, was, NULL) != SC_E_NOLOG)
 			return;
 }
 
 /* NOW was written, or not: it is not known. It shall not be. */
-static void undo(struct sc_archive *archive, const struct sc_archive_epoch *was,
+static void undo(struct sc_archiver *archiver, const struct sc_archive_epoch *was,
 		 const struct sc_archive_epoch *now)
 {
 	struct sc_archive_epoch latest;
 
-	if (sc_archive_read_epoch(archive, &latest, NULL) < 0 ||
+	if (sc_archive_read_epoch(&archiver->archive, &latest, NULL) < 0 ||
 	    strcmp(latest.owner, now->owner) != 0)
 		return;
-	archive->epoch = latest;
-	give_back(archive, was);
+	archiver->archive.epoch = latest;
+	give_back(archiver, was);
 }
 
 /* Who has it is refused from now on. *RET_WAS: that one's epoch. */
-static int hold(struct sc_archive *archive, struct sc_archive_epoch *ret_was, struct sc_err *err)
+static int hold(struct sc_archiver *archiver, struct sc_archive_epoch *ret_was, struct sc_err *err)
 {
+	struct sc_archive *archive = &archiver->archive;
 	int rc = SC_E_BUSY;
 
 	/* busy: who has it had something to say. Not there: it began a run, and swept away what we
@@ -308,13 +311,13 @@ static int hold(struct sc_archive *archive, struct sc_archive_epoch *ret_was, st
 		struct sc_archive_epoch was = archive->epoch, now = was, latest;
 
 		sc_archive_next_epoch(archive, &now);
-		rc = sc_archive_write_epoch(archive, &now, err);
+		rc = sc_archive_write_epoch(archiver, &now, err);
 		if (rc == 0) {
 			*ret_was = was;
 			break;
 		}
 		if (rc != SC_E_BUSY && rc != SC_E_NOLOG) {
-			undo(archive, &was, &now);
+			undo(archiver, &was, &now);
 			break;
 		}
 		if (sc_archive_read_epoch(archive, &latest, err) < 0)
@@ -327,8 +330,10 @@ static int hold(struct sc_archive *archive, struct sc_archive_epoch *ret_was, st
 }
 
 /* The archive is this log's, and says what counts for nothing. */
-static int take(struct sc_archive *archive, const struct sc_archive_burn *burn, struct sc_err *err)
+static int take(struct sc_archiver *archiver, const struct sc_archive_burn *burn,
+		struct sc_err *err)
 {
+	struct sc_archive *archive = &archiver->archive;
 	struct sc_archive_epoch held = archive->epoch, latest;
 	struct sc_archive_burn marked = *burn;
 	int rc = SC_E_NOLOG;
@@ -337,7 +342,7 @@ static int take(struct sc_archive *archive, const struct sc_archive_burn *burn, 
 	if (!sc_archive_burn_add(&archive->epoch, &marked))
 		return sc_archive_too_often(archive, err);
 	for (int i = 0; i < TRIES && rc == SC_E_NOLOG; i++)
-		rc = sc_archive_take_over(archive, err);
+		rc = sc_archive_take_over(archiver, err);
 	if (rc == SC_E_BUSY) {
 		rc = sc_archive_read_epoch(archive, &latest, err);
 		if (rc == 0)
@@ -363,8 +368,9 @@ static int refresh_held(struct sc_archive *archive, struct sc_err *err)
 }
 
 /* While it is nobody's: what came until then, and what is to come. */
-static int settle(struct sc_archive *archive, struct sc_archive_seizure *s, struct sc_err *err)
+static int settle(struct sc_archiver *archiver, struct sc_archive_seizure *s, struct sc_err *err)
 {
+	struct sc_archive *archive = &archiver->archive;
 	struct sc_archive_burn burn = { .epoch = 0 };
 	uint64_t jump, least;
 	int rc = refresh_held(archive, err);
@@ -374,13 +380,13 @@ static int settle(struct sc_archive *archive, struct sc_archive_seizure *s, stru
 	if (rc == 0)
 		rc = sc_archive_inherit_table(archive, err);
 	if (rc == 0)
-		rc = find_fork(archive, &burn.from, err);
+		rc = find_fork(archiver, &burn.from, err);
 	if (rc == 0)
 		rc = find_jump(archive, s, &jump, &least, err);
 	if (rc == 0)
 		rc = sc_log_skip(archive->log, jump, least, &burn.first, &burn.next, err);
 	if (rc == 0)
-		rc = take(archive, &burn, err);
+		rc = take(archiver, &burn, err);
 	if (rc < 0)
 		return rc;
 	s->epoch = archive->epoch.epoch;
@@ -435,24 +441,18 @@ static void warn_of_reuse(const struct sc_archive *archive, uint64_t next)
 	archive->warn(&warning);
 }
 
-int sc_archive_seize(struct sc_log *log, const char *url, const struct sc_store_settings *settings,
-		     struct sc_archive_seizure *s, struct sc_archive **ret_archive,
-		     struct sc_err *err)
+static int seize(struct sc_archiver *archiver, struct sc_archive_seizure *s, struct sc_err *err)
 {
-	struct sc_archive *archive = NULL;
+	struct sc_archive *archive = &archiver->archive;
 	struct sc_archive_epoch was;
-	int rc = sc_archive_open_only(log, url, sc_log_name(log), settings,
-				      SC_ARCHIVE_NO_RECORD | SC_ARCHIVE_ALL_PAGES |
-					      s->dry * SC_ARCHIVE_DRY |
-					      s->accept_loss * SC_ARCHIVE_ACCEPT_LOSS,
-				      &archive, err);
+	int rc = 0;
 
-	if (rc == 0 && !archive->count && !archive->ships.count)
+	if (!archive->count && !archive->ships.count)
 		rc = sc_holdings_check_present(archive, err);
 	if (rc == 0 && archive->epoch.epoch && strcmp(archive->epoch.stream_id, archive->stream_id))
 		rc = sc_archive_fence(archive, err); /* says so */
 	if (rc == 0)
-		rc = foresee(archive, s, err);
+		rc = foresee(archiver, s, err);
 	if (rc == 0 && !s->moved_from[0]) /* a move has warned about its source */
 		sc_holdings_warn_if_unmatched(archive);
 	if (rc == 0)
@@ -460,28 +460,44 @@ int sc_archive_seize(struct sc_log *log, const char *url, const struct sc_store_
 	if (rc == 0 && undoes_restore(archive, s))
 		warn_of_reuse(archive, s->next);
 	if (rc == 0 && !s->dry)
-		rc = sc_store_check_conditions(sc_archive_writable(archive), archive->prefix, err);
+		rc = sc_store_check_conditions(sc_archive_writable(archiver), archive->prefix, err);
 	/* After the take-over, only a gap that follows a segment would still show these rows as lost. */
 	if (rc == 0 && !s->dry && s->accept_loss && !archive->count)
 		rc = sc_archive_losses_record(archive, &(struct sc_ranges){ .items = NULL },
 					      SC_LOSS_ACCEPTED, err);
 	if (rc == 0 && !s->dry && !archive->epoch.epoch) {
-		rc = sc_archive_wrest(archive, err); /* nobody ever wrote there */
+		rc = sc_archive_wrest(archiver, err); /* nobody ever wrote there */
 		s->epoch = archive->epoch.epoch;
 	} else if (rc == 0 && !s->dry) {
-		rc = hold(archive, &was, err);
+		rc = hold(archiver, &was, err);
 		if (rc == 0) {
-			rc = settle(archive, s, err);
+			rc = settle(archiver, s, err);
 			if (rc < 0)
-				give_back(archive, &was);
+				give_back(archiver, &was);
 		}
 	}
+	return rc;
+}
+
+int sc_archive_seize(struct sc_log *log, const char *url, const struct sc_store_settings *settings,
+		     struct sc_archive_seizure *s, struct sc_archiver **ret_archive,
+		     struct sc_err *err)
+{
+	struct sc_archiver *archiver = NULL;
+	int rc = sc_archive_open_only(log, url, sc_log_name(log), settings,
+				      SC_ARCHIVE_NO_RECORD | SC_ARCHIVE_ALL_PAGES |
+					      s->dry * SC_ARCHIVE_DRY |
+					      s->accept_loss * SC_ARCHIVE_ACCEPT_LOSS,
+				      &archiver, err);
+
+	if (rc == 0)
+		rc = seize(archiver, s, err);
 	if (rc < 0) {
-		sc_archive_close(archive);
+		sc_archiver_close(archiver);
 		return rc;
 	}
 	if (!s->dry)
-		sc_archive_sweep(archive);
-	*ret_archive = archive;
+		sc_archive_sweep(archiver);
+	*ret_archive = archiver;
 	return 0;
 }

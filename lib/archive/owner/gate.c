@@ -39,7 +39,7 @@ static int matches_checksum(struct sc_archive *archive, enum sc_copy copy,
 		/* Both can have the same damage, as on a file system that shares equal blocks. */
 		if (rc == 0 && copy == SC_COPY_SPARE)
 			rc = sc_segment_verify_fd(fd, key, err);
-		else if (rc == 0 && !sc_archive_is_dry(archive) &&
+		else if (rc == 0 && !archive->dry &&
 			 sc_segment_verify_fd(fd, key, NULL) == SC_E_DATA)
 			sc_damage_hint(archive->log, SC_RETAIN_ARCHIVE, item->first,
 				       item->last + 1);
@@ -122,20 +122,22 @@ static int verify_replacement(struct sc_archive *archive, enum sc_copy copy, uin
 }
 
 /* Whether this round has already shown enough about ITEM, from offset AT on. */
-static bool is_verified(const struct sc_archive *archive, enum sc_copy copy,
+static bool is_verified(const struct sc_archiver *archiver, enum sc_copy copy,
 			const struct sc_archive_item *item, uint64_t at)
 {
+	const struct sc_archive *archive = &archiver->archive;
 	/* Only a directory reads an upload back. Beside a spare object, the log's file remains too. */
 	bool upload_suffices = sc_store_folder(archive->store) ||
 			       sc_store_repairs_decay(archive->store) || copy == SC_COPY_SPARE;
 
-	return sc_ranges_reach(&archive->verified, at) > item->last ||
-	       (upload_suffices && sc_ranges_reach(&archive->uploaded, at) > item->last);
+	return sc_ranges_reach(&archiver->verified, at) > item->last ||
+	       (upload_suffices && sc_ranges_reach(&archiver->uploaded, at) > item->last);
 }
 
-int sc_gate_verify(struct sc_archive *archive, enum sc_copy copy, uint64_t from, uint64_t end,
+int sc_gate_verify(struct sc_archiver *archiver, enum sc_copy copy, uint64_t from, uint64_t end,
 		   uint64_t *ret_next, struct sc_err *err)
 {
+	struct sc_archive *archive = &archiver->archive;
 	uint64_t at = MAX(from, archive->epoch.floor), calls = sc_store_calls();
 	/* Pieces count only for the log that has shipped them. */
 	const bool pieces_count = copy == SC_COPY_TRIMMED && !sc_archive_observes(archive);
@@ -156,12 +158,12 @@ int sc_gate_verify(struct sc_archive *archive, enum sc_copy copy, uint64_t from,
 			at = i < archive->count ? archive->items[i].first : end;
 			continue;
 		}
-		if (!is_verified(archive, copy, &item, at)) {
+		if (!is_verified(archiver, copy, &item, at)) {
 			rc = verify_copy(archive, copy, &item, err);
 			if (rc == 0)
 				rc = verify_replacement(archive, copy, at, &item, err);
 			if (rc == 1 &&
-			    sc_ranges_add(&archive->verified, at, item.last + 1, err) < 0)
+			    sc_ranges_add(&archiver->verified, at, item.last + 1, err) < 0)
 				rc = SC_E_NOMEM;
 		}
 		if (rc != 1) {
@@ -227,7 +229,7 @@ int sc_gate_filter_pieces(struct sc_archive *archive, struct sc_archive_items *p
 	return 0;
 }
 
-int sc_gate_survey(struct sc_archive *archive, enum sc_copy copy, uint64_t from, uint64_t end,
+int sc_gate_survey(struct sc_archiver *archiver, enum sc_copy copy, uint64_t from, uint64_t end,
 		   struct sc_ranges *confirmed, struct sc_err *err)
 {
 	struct sc_archive_item item;
@@ -236,10 +238,10 @@ int sc_gate_survey(struct sc_archive *archive, enum sc_copy copy, uint64_t from,
 
 	confirmed->count = 0;
 	while (from < end) {
-		rc = sc_gate_verify(archive, copy, from, end, &next, err);
+		rc = sc_gate_verify(archiver, copy, from, end, &next, err);
 		if (rc == 0)
 			rc = sc_ranges_add(confirmed, from, next, err);
-		if (rc < 0 || !sc_archive_object_at(archive, next, &item))
+		if (rc < 0 || !sc_archive_object_at(&archiver->archive, next, &item))
 			break;
 		from = item.first > next ? item.first : item.last + 1;
 	}
@@ -257,13 +259,13 @@ static struct sc_offsets first_outside(const struct sc_ranges *set, uint64_t fro
 	return (struct sc_offsets){ first, later && first < end ? MIN(later->first, end) : end };
 }
 
-struct sc_offsets sc_gate_first_spoiled(const struct sc_archive *archive,
+struct sc_offsets sc_gate_first_spoiled(const struct sc_archiver *archiver,
 					const struct sc_ranges *confirmed, uint64_t from,
 					uint64_t end)
 {
 	for (struct sc_offsets rows; (rows = first_outside(confirmed, from, end)).first < end;
 	     from = rows.next)
-		if (sc_ranges_overlap(&archive->record.held, rows.first, rows.next))
+		if (sc_ranges_overlap(&archiver->archive.record.held, rows.first, rows.next))
 			return rows;
 	return (struct sc_offsets){ 0, 0 };
 }
@@ -319,21 +321,21 @@ static int verify_shipped(struct sc_archive *archive, uint64_t at, uint64_t end,
 }
 
 /* 1 if those of ROWS that precede the log's first are intact in the archive, or have expired; 0. */
-static int verify_trimmed(struct sc_archive *archive, struct sc_offsets rows, struct sc_err *err)
+static int verify_trimmed(struct sc_archiver *archiver, struct sc_offsets rows, struct sc_err *err)
 {
-	const uint64_t end = MIN(rows.next, sc_settings_of(archive->log)->floor.offset);
+	const uint64_t end = MIN(rows.next, sc_settings_of(archiver->archive.log)->floor.offset);
 	uint64_t next;
 	int rc;
 
 	if (rows.first >= end)
 		return 1;
-	rc = sc_gate_verify(archive, SC_COPY_SPARE, rows.first, end, &next, err);
+	rc = sc_gate_verify(archiver, SC_COPY_SPARE, rows.first, end, &next, err);
 	if (rc < 0)
 		return rc;
-	return next < end ? 0 : verify_shipped(archive, rows.first, end, err);
+	return next < end ? 0 : verify_shipped(&archiver->archive, rows.first, end, err);
 }
 
-int sc_gate_verify_recovered(struct sc_log *log, struct sc_archive *archive, uint64_t from,
+int sc_gate_verify_recovered(struct sc_log *log, struct sc_archiver *archiver, uint64_t from,
 			     struct sc_err *err)
 {
 	struct sc_losses losses = { .latest_us = 0 };
@@ -347,10 +349,10 @@ int sc_gate_verify_recovered(struct sc_log *log, struct sc_archive *archive, uin
 							     rest.first, rest.next);
 
 		/* verify_trimmed reads the listed objects, and the owner unlists a damaged one. */
-		if (archive &&
+		if (archiver &&
 		    sc_ranges_overlap(&losses.rows[SC_LOSS_FOUND], rows.first, rows.next))
 			break;
-		rc = archive ? verify_trimmed(archive, rows, err) : 1;
+		rc = archiver ? verify_trimmed(archiver, rows, err) : 1;
 		if (rc != 1 || sc_gate_read_log(log, rows.first, rows.next) < rows.next)
 			break;
 		rest.first = rows.next;
@@ -366,18 +368,19 @@ int sc_gate_verify_recovered(struct sc_log *log, struct sc_archive *archive, uin
 static int stop_at_intact(const struct sc_removal *r, struct sc_offsets rows, uint64_t *end,
 			  struct sc_err *err)
 {
+	struct sc_archive *archive = &r->archiver->archive;
 	uint64_t at = MAX(rows.first, MAX(r->first, sc_settings_of(r->log)->floor.offset));
 	const uint64_t next = MIN(rows.next, *end);
 	struct sc_archive_item item;
-	int rc = at < next ? sc_pages_unfold(r->archive, at, next, err) : 0;
+	int rc = at < next ? sc_pages_unfold(archive, at, next, err) : 0;
 
 	if (rc < 0)
 		return rc;
-	for (; at < next && sc_archive_object_at(r->archive, at, &item) && item.first < next;
+	for (; at < next && sc_archive_object_at(archive, at, &item) && item.first < next;
 	     at = item.last + 1) {
 		const uint64_t from = MAX(at, item.first), until = MIN(item.last + 1, next);
 
-		rc = sc_archive_verify_item(r->archive, item, err);
+		rc = sc_archive_verify_item(archive, item, err);
 		if (rc == SC_E_DATA || rc == SC_E_NOLOG)
 			continue;
 		if (rc < 0 && !sc_err_has_cause(err, SC_CAUSE_OFFLINE))
@@ -393,6 +396,7 @@ static int stop_at_intact(const struct sc_removal *r, struct sc_offsets rows, ui
 /* A log may keep rows for longer than its archive. Accepted damage is passed if both copies have it. */
 static int verify_kept(const struct sc_removal *r, uint64_t *ret_next, struct sc_err *err)
 {
+	const struct sc_archive *archive = &r->archiver->archive;
 	struct sc_damage damage = { .hash = 0 };
 	int rc = sc_damage_read(r->log, &damage, err);
 	uint64_t at = r->first, from;
@@ -405,7 +409,7 @@ static int verify_kept(const struct sc_removal *r, uint64_t *ret_next, struct sc
 		rc = stop_at_intact(r, damage.accepted.items[i], &at, err);
 	sc_damage_done(&damage);
 	if (at < r->next) /* objects go whole */
-		at = MIN(at, r->archive->items[sc_archive_item_of(r->archive, at)].first);
+		at = MIN(at, archive->items[sc_archive_item_of(archive, at)].first);
 	*ret_next = rc < 0 ? r->first : MAX(at, r->first);
 	return rc;
 }
@@ -420,8 +424,8 @@ static int verify_archived(const struct sc_removal *r, uint64_t *ret_next, struc
 		if (r->drops)
 			dropped = first_outside(r->confirmed, at, r->next);
 		*ret_next = at;
-		if (r->archive && at < dropped.first)
-			rc = sc_gate_verify(r->archive, r->copy, at, dropped.first, ret_next, err);
+		if (r->archiver && at < dropped.first)
+			rc = sc_gate_verify(r->archiver, r->copy, at, dropped.first, ret_next, err);
 		if (rc < 0 || *ret_next < dropped.first)
 			return rc;
 		at = dropped.next;
@@ -443,7 +447,7 @@ static int verify_remaining(const struct sc_removal *r, uint64_t *ret_next, stru
 /* The first offset from FROM on at which a removal by limits would delete a last copy. */
 static uint64_t first_last_copy(const struct sc_removal *r, uint64_t from)
 {
-	if (r->copy == SC_COPY_ARCHIVE || (r->archive && from < r->archive->epoch.floor))
+	if (r->copy == SC_COPY_ARCHIVE || (r->archiver && from < r->archiver->archive.epoch.floor))
 		return from;
 	return r->drops ? sc_ranges_reach(r->confirmed, from) : UINT64_MAX;
 }
@@ -496,7 +500,7 @@ static int refuse_limits(const struct sc_removal *r, bool lags, struct sc_err *e
 		sc_err_set(err, SC_E_CONFIG, TRIED,
 			   "its limits may be out of date: '%s/" SC_ARCHIVE_LOG
 			   "' records others, which are not older",
-			   r->archive->url);
+			   r->archiver->archive.url);
 		sc_err_next(err,
 			    "record the right ones with: sc-log migrate %s%s%s --keep-local LIMIT "
 			    "--keep-archive LIMIT",
@@ -513,7 +517,8 @@ static int check_newest(const struct sc_removal *r, struct sc_err *err)
 {
 	int rc = sc_log_store(r->log) ? r->limits->is_latest(r->limits->arg, err) : 1;
 
-	if (rc == 0 || (rc == 1 && r->archive && sc_archive_has_newer_limits(r->archive)))
+	if (rc == 0 ||
+	    (rc == 1 && r->archiver && sc_archive_has_newer_limits(&r->archiver->archive)))
 		return refuse_limits(r, rc == 0, err);
 	return MIN(rc, 0);
 }
@@ -536,15 +541,15 @@ int sc_gate_remove(const struct sc_removal *r, uint64_t *ret_next, struct sc_err
 
 	if (rc == 0 && due.next > r->first)
 		rc = verify_remaining(&due, &next, err);
-	if (r->archive)
-		rc = sc_holdings_recheck(r->archive, rc, err);
+	if (r->archiver)
+		rc = sc_holdings_recheck(&r->archiver->archive, rc, err);
 	*ret_next = r->first;
 	if (rc < 0 || next == r->first)
 		return rc;
 	if (r->limits && first_last_copy(r, r->first) < next)
 		rc = check_newest(r, err);
 	if (rc == 0 && r->copy == SC_COPY_ARCHIVE) /* the last call to the store */
-		rc = sc_archive_fence(r->archive, err);
+		rc = sc_archive_fence(&r->archiver->archive, err);
 	if (rc == 0)
 		rc = r->limits ? reread_limits(r, err) : 1;
 	if (rc != 1)

@@ -48,7 +48,7 @@ enum sc_copy {
 struct sc_removal {
 	enum sc_copy copy;
 	struct sc_log *log;
-	struct sc_archive *archive; /* checked in this round; NULL: it vouches for no row */
+	struct sc_archiver *archiver; /* checked in this round; NULL: it vouches for no row */
 	uint64_t first, next;
 	/* Local rows may go without another copy, unless `confirmed`, a result of sc_gate_survey, has them. */
 	bool drops;
@@ -73,13 +73,13 @@ int sc_gate_due(const struct sc_removal *removal, uint64_t *ret_next, struct sc_
  * first offset whose archived copy neither is intact nor has expired. Until the next sc_archive_check
  * no object is read twice.
  */
-int sc_gate_verify(struct sc_archive *archive, enum sc_copy copy, uint64_t from, uint64_t end, uint64_t *ret_next,
+int sc_gate_verify(struct sc_archiver *archiver, enum sc_copy copy, uint64_t from, uint64_t end, uint64_t *ret_next,
 		   struct sc_err *err);
 /* The same past such offsets. CONFIRMED becomes the set of all others, or empty after an error. */
-int sc_gate_survey(struct sc_archive *archive, enum sc_copy copy, uint64_t from, uint64_t end,
+int sc_gate_survey(struct sc_archiver *archiver, enum sc_copy copy, uint64_t from, uint64_t end,
 		   struct sc_ranges *confirmed, struct sc_err *err);
 /* The first rows in [FROM, END) that the log has archived and the survey has not confirmed, or zeroes. */
-struct sc_offsets sc_gate_first_spoiled(const struct sc_archive *archive, const struct sc_ranges *confirmed,
+struct sc_offsets sc_gate_first_spoiled(const struct sc_archiver *archiver, const struct sc_ranges *confirmed,
 					uint64_t from, uint64_t end);
 
 /* The first offset from FROM on, up to END, whose row the log has and cannot read. */
@@ -90,9 +90,9 @@ struct sc_archive_items;
 int sc_gate_filter_pieces(struct sc_archive *archive, struct sc_archive_items *pieces, struct sc_err *err);
 /*
  * Set-aside messages are about to be deleted. 1 if each row of the log's latest recovery, and each earlier
- * one from offset FROM on, is intact or given up; 0. Trimmed rows are read from ARCHIVE, or count as
+ * one from offset FROM on, is intact or given up; 0. Trimmed rows are read through ARCHIVER, or count as
  * intact if that is NULL.
  */
-int sc_gate_verify_recovered(struct sc_log *log, struct sc_archive *archive, uint64_t from, struct sc_err *err);
+int sc_gate_verify_recovered(struct sc_log *log, struct sc_archiver *archiver, uint64_t from, struct sc_err *err);
 
 #endif

@@ -3,12 +3,18 @@
  *
  * Owns      a handle until it is closed. The log is the caller's, and outlives it.
  * Errors    those of archive/archive.h and archive/compare/holdings.h.
- * Safety    a handle stays in its thread. One log writes, and checks its claim before each write.
+ * Safety    a handle stays in its thread. One log writes, until another takes the archive over.
  */
 #ifndef SC_ARCHIVE_OWNER_OWNER_H
 #define SC_ARCHIVE_OWNER_OWNER_H
 
 #include "archive/compare/holdings.h"
+
+/* Every function that can change an archive needs this handle, which only a log can open. */
+struct sc_archiver;
+/* For reading, until ARCHIVER is closed. Both functions accept NULL. */
+struct sc_archive *sc_archive_of(struct sc_archiver *archiver);
+void sc_archiver_close(struct sc_archiver *archiver);
 
 /* How a log's archive is opened. */
 enum {
@@ -27,16 +33,16 @@ enum {
  * archive/compare/holdings.h.
  */
 int sc_archive_open_log(struct sc_log *log, const char *url, const struct sc_store_settings *settings, unsigned how,
-			struct sc_archive **ret_archive, struct sc_err *err);
+			struct sc_archiver **ret_archive, struct sc_err *err);
 /* The same at the location that LOG records. *RET_ARCHIVE is NULL if it records none. */
 int sc_archive_open_recorded(struct sc_log *log, const struct sc_store_settings *settings, unsigned how,
-			     struct sc_archive **ret_archive, struct sc_err *err);
+			     struct sc_archiver **ret_archive, struct sc_err *err);
 /* sc_archive_open_recorded without its sweep and its hint about retention. */
 int sc_archive_open_owned(struct sc_log *log, const struct sc_store_settings *settings, unsigned how,
-			  struct sc_archive **ret_archive, struct sc_err *err);
+			  struct sc_archiver **ret_archive, struct sc_err *err);
 /* The archive as it is becomes this log's alone: the machine that had it is refused from then on.
  * Not in a dry run. */
-int sc_archive_take_over(struct sc_archive *archive, struct sc_err *err);
+int sc_archive_take_over(struct sc_archiver *archiver, struct sc_err *err);
 /*
  * For a log that lost its archive.json, or is another copy of that log: opens and takes over. The
  * archive is proved to be a part of the log before: SC_E_REFUSED "ahead" when it has rows that the
@@ -62,11 +68,11 @@ struct sc_archive_seizure {
 	uint64_t fork;            /* the rows from here on were not the log's, and were not copied; or 0 */
 };
 int sc_archive_seize(struct sc_log *log, const char *url, const struct sc_store_settings *settings,
-		     struct sc_archive_seizure *seizure, struct sc_archive **ret_archive, struct sc_err *err);
+		     struct sc_archive_seizure *seizure, struct sc_archiver **ret_archive, struct sc_err *err);
 /* The same after copying the log's history from the recorded archive, which stays as it is, to URL.
  * No offset is skipped. It may be killed and called again. */
 int sc_archive_move(struct sc_log *log, const char *url, const struct sc_store_settings *settings,
-		    struct sc_archive_seizure *seizure, struct sc_archive **ret_archive, struct sc_err *err);
+		    struct sc_archive_seizure *seizure, struct sc_archiver **ret_archive, struct sc_err *err);
 
 enum sc_archive_act {
 	SC_ARCHIVE_UPLOADED,      /* the segment was put there, and verified */
@@ -97,15 +103,15 @@ struct sc_archive_options {
  * object if ALL is set, and once a day all or, with pages, a share of them.
  * It also repeats the comparison made at the opening.
  */
-int sc_archive_check(struct sc_archive *archive, uint64_t from, uint64_t end, bool all,
+int sc_archive_check(struct sc_archiver *archiver, uint64_t from, uint64_t end, bool all,
 		     const struct sc_archive_options *options, struct sc_err *err);
 /* After a complete push: reports each range that is still lost as a step. SC_E_DATA "lost" if there
  * is one, unless ACCEPT, which removes them from the record. */
-int sc_archive_report_losses(struct sc_archive *archive, bool accept, const struct sc_archive_options *options,
+int sc_archive_report_losses(struct sc_archiver *archiver, bool accept, const struct sc_archive_options *options,
 			     struct sc_err *err);
 /* Every segment of the log that the archive has not yet, from the lowest. What an upload that died
  * left is finished. */
-int sc_archive_push(struct sc_archive *archive, const struct sc_archive_options *options,
+int sc_archive_push(struct sc_archiver *archiver, const struct sc_archive_options *options,
 		struct sc_err *err);
 /*
  * What is in journals and not yet there, each piece of a journal as one object, up to what readers
@@ -113,18 +119,18 @@ int sc_archive_push(struct sc_archive *archive, const struct sc_archive_options 
  * before they could be shipped come with their segments: until these were pushed nothing is
  * shipped, so that the archive has no hole. Many small objects are put together as larger ones.
  */
-int sc_archive_ship(struct sc_archive *archive, const struct sc_archive_options *options,
+int sc_archive_ship(struct sc_archiver *archiver, const struct sc_archive_options *options,
 		struct sc_err *err);
 /* In a dry run, before the next two: SEGMENT would have been put there by now, if it is not
  * held. */
-int sc_archive_foresee(struct sc_archive *archive, const struct sc_sealed *segment,
+int sc_archive_foresee(struct sc_archiver *archiver, const struct sc_sealed *segment,
 		struct sc_err *err);
 /* Segments that are not to be kept go from the archive, from the lowest; the floor is published
  * before. The newest stays. */
-int sc_archive_keep(struct sc_archive *archive, const struct sc_keep *keep, const struct sc_archive_options *options,
+int sc_archive_keep(struct sc_archiver *archiver, const struct sc_keep *keep, const struct sc_archive_options *options,
 		    struct sc_err *err);
 /* NULL deletes the settings of the archive's table. */
-int sc_archive_put_table_settings(struct sc_archive *archive, const struct sc_tables_settings *settings,
+int sc_archive_put_table_settings(struct sc_archiver *archiver, const struct sc_tables_settings *settings,
 				  struct sc_err *err);
 
 /* The first offset from FROM on, up to END, whose row has no verified copy in the segments of the

@@ -61,18 +61,18 @@ int sc_pages_prepare(struct sc_archive *archive, struct sc_err *err)
 	return sc_holdings_recheck(archive, MIN(rc, 0), err);
 }
 
-int sc_pages_announce(struct sc_archive *archive, const struct sc_archive_item *item,
+int sc_pages_announce(struct sc_archiver *archiver, const struct sc_archive_item *item,
 		      struct sc_err *err)
 {
-	const struct sc_page *page = sc_pages_find(&archive->pages, item->first);
+	const struct sc_page *page = sc_pages_find(&archiver->archive.pages, item->first);
 	int rc;
 
 	if (!page || item->last <= page->last)
 		return 0;
-	archive->pending = item->first;
-	archive->listed_anew = true;
-	rc = sc_archive_publish(archive, err);
-	archive->pending = 0;
+	archiver->pending = item->first;
+	archiver->archive.listed_anew = true;
+	rc = sc_archive_publish(archiver, err);
+	archiver->pending = 0;
 	return rc;
 }
 
@@ -146,49 +146,50 @@ static int find_bounds(struct sc_archive *archive, const struct sc_archive_items
 }
 
 /* The name follows from the text, so only a damaged page is ever overwritten with other bytes. */
-static int upload(struct sc_archive *archive, const struct sc_page *page,
+static int upload(struct sc_archiver *archiver, const struct sc_page *page,
 		  const struct sc_bytes *text, struct sc_err *err)
 {
 	char name[SC_PAGE_NAME];
 
 	sc_page_name(page, name);
-	return sc_archive_put(archive, name, text, err);
+	return sc_archive_put(archiver, name, text, err);
 }
 
-static int write_page(struct sc_archive *archive, const struct sc_archive_items *entries,
+static int write_page(struct sc_archiver *archiver, const struct sc_archive_items *entries,
 		      struct sc_pages *head, struct sc_err *err)
 {
-	const struct sc_page *old = sc_pages_find(&archive->pages, entries->items[0].last);
+	const struct sc_page *old = sc_pages_find(&archiver->archive.pages, entries->items[0].last);
 	struct sc_bytes text = { .max = SC_ARCHIVE_JSON_MAX };
 	struct sc_page page;
-	int rc = sc_page_encode(archive->stream_id, entries, &text, &page, err);
+	int rc = sc_page_encode(archiver->archive.stream_id, entries, &text, &page, err);
 
 	if (rc == 0)
-		rc = find_bounds(archive, entries, old, &page, err);
+		rc = find_bounds(&archiver->archive, entries, old, &page, err);
 	if (rc == 0 && (!old || old->damaged || old->hash != page.hash))
-		rc = upload(archive, &page, &text, err);
+		rc = upload(archiver, &page, &text, err);
 	sc_bytes_done(&text);
 	return rc < 0 ? rc : sc_pages_append(head, &page, err);
 }
 
-static int change_format(struct sc_archive *archive, struct sc_err *err)
+static int change_format(struct sc_archiver *archiver, struct sc_err *err)
 {
-	int rc = sc_archive_fence(archive, err);
-	struct sc_archive_epoch now = archive->epoch;
+	int rc = sc_archive_fence(&archiver->archive, err);
+	struct sc_archive_epoch now = archiver->archive.epoch;
 
 	if (rc < 0)
 		return rc;
 	now.paged = true;
-	sc_archive_cache_drop(archive);
-	rc = sc_archive_write_epoch(archive, &now, err);
+	sc_archive_cache_drop(&archiver->archive);
+	rc = sc_archive_write_epoch(archiver, &now, err);
 	if (rc == 0)
-		sc_pages_notice_converted(archive);
+		sc_pages_notice_converted(&archiver->archive);
 	return rc;
 }
 
-int sc_pages_write(struct sc_archive *archive, struct sc_archive_items *entries,
+int sc_pages_write(struct sc_archiver *archiver, struct sc_archive_items *entries,
 		   struct sc_pages *head, struct sc_err *err)
 {
+	struct sc_archive *archive = &archiver->archive;
 	size_t paged = count_paged(archive, entries);
 	int rc = 0;
 
@@ -199,11 +200,11 @@ int sc_pages_write(struct sc_archive *archive, struct sc_archive_items *entries,
 		if (item->folded)
 			rc = sc_pages_append(head, sc_pages_of(archive, item), err);
 		else
-			rc = write_page(archive, &(struct sc_archive_items){ item, len, len }, head,
-					err);
+			rc = write_page(archiver, &(struct sc_archive_items){ item, len, len },
+					head, err);
 	}
 	if (rc == 0 && !archive->epoch.paged)
-		rc = change_format(archive, err);
+		rc = change_format(archiver, err);
 	if (rc < 0)
 		return rc;
 	entries->count -= paged;
@@ -215,7 +216,7 @@ int sc_pages_write(struct sc_archive *archive, struct sc_archive_items *entries,
 	head->floor = archive->epoch.floor;
 	head->stamp = sc_pages_stamp(archive);
 	head->checked_us = archive->checked_us;
-	head->pending = archive->pending;
+	head->pending = archiver->pending;
 	head->check_from = archive->check_from;
 	return 0;
 }
@@ -243,9 +244,10 @@ static int each_page(void *arg, const struct sc_store_item *object, struct sc_er
 }
 
 /* Deletes those of CANDIDATES that the handle's head does not name. */
-static int delete_unnamed(struct sc_archive *archive, const struct sc_pages *candidates,
+static int delete_unnamed(struct sc_archiver *archiver, const struct sc_pages *candidates,
 			  struct sc_err *err)
 {
+	struct sc_archive *archive = &archiver->archive;
 	char name[SC_PAGE_NAME];
 	int rc = 0;
 
@@ -255,13 +257,14 @@ static int delete_unnamed(struct sc_archive *archive, const struct sc_pages *can
 		sc_page_name(&candidates->items[i], name);
 		rc = sc_archive_fence(archive, err);
 		if (rc == 0)
-			rc = sc_archive_delete_spare(archive, SC_NAME_KEY(archive, name), err);
+			rc = sc_archive_delete_spare(archiver, SC_NAME_KEY(archive, name), err);
 	}
 	return MIN(rc, 0);
 }
 
-int sc_pages_commit(struct sc_archive *archive, struct sc_pages *head, struct sc_err *err)
+int sc_pages_commit(struct sc_archiver *archiver, struct sc_pages *head, struct sc_err *err)
 {
+	struct sc_archive *archive = &archiver->archive;
 	const struct sc_pages old = archive->pages;
 	struct census census = { archive, head };
 	int rc = 0;
@@ -274,5 +277,5 @@ int sc_pages_commit(struct sc_archive *archive, struct sc_pages *head, struct sc
 		head->count = 0;
 		rc = sc_archive_each(archive, SC_PAGES_DIRECTORY, each_page, &census, err);
 	}
-	return rc < 0 ? rc : delete_unnamed(archive, head, err);
+	return rc < 0 ? rc : delete_unnamed(archiver, head, err);
 }

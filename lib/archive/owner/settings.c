@@ -49,13 +49,14 @@ static int compare(struct sc_archive *archive, struct sc_archive_stored *s, stru
 		return sc_archive_pass(rc, &why, err);
 	sc_meta_text(&s->root, "stream_id", id, sizeof(id));
 	if (strcmp(id, archive->stream_id) != 0 ||
-	    !sc_retention_read(&s->root, &archive->retention))
+	    !sc_retention_read(&s->root, &archive->holdings->retention))
 		return refuse_stream(archive, err);
-	archive->retention_us = 0;
-	sc_json_get_i64(&s->root, "retention_us", &archive->retention_us);
-	if (sc_archive_has_newer_limits(archive) && archive->retention_us > record->retention_us) {
-		record->retention_us = archive->retention_us;
-		archive->unsaved = true;
+	archive->holdings->retention_us = 0;
+	sc_json_get_i64(&s->root, "retention_us", &archive->holdings->retention_us);
+	if (sc_archive_has_newer_limits(archive) &&
+	    archive->holdings->retention_us > record->retention_us) {
+		record->retention_us = archive->holdings->retention_us;
+		archive->holdings->unsaved = true;
 	}
 	return 0;
 }
@@ -80,58 +81,58 @@ static int make_text(const struct sc_archive *archive, struct sc_bytes *text, st
 	int rc;
 
 	if (sc_archive_has_newer_limits(archive))
-		settings.retention = archive->retention;
-	settings.retention_us = MAX(settings.retention_us, archive->retention_us);
+		settings.retention = archive->holdings->retention;
+	settings.retention_us = MAX(settings.retention_us, archive->holdings->retention_us);
 	rc = sc_settings_text(&settings, true, text, err);
 	return rc == 0 && add_epoch(archive, text) < 0 ? sc_err_nomem(err, TRIED) : rc;
 }
 
-static int put_file(struct sc_archive *archive, enum sc_archive_file file, struct sc_span text,
+static int put_file(struct sc_archiver *archiver, enum sc_archive_file file, struct sc_span text,
 		    const char *only_if, struct sc_err *err)
 {
-	int rc = sc_store_put(sc_archive_writable(archive),
-			      SC_NAME_KEY(archive, sc_archive_file_name(file)), text.data, text.len,
-			      only_if, NULL, err);
+	int rc = sc_store_put(sc_archive_writable(archiver),
+			      SC_NAME_KEY(&archiver->archive, sc_archive_file_name(file)),
+			      text.data, text.len, only_if, NULL, err);
 
 	if (rc == 0)
-		sc_archive_note_written(archive, file);
+		sc_archive_note_written(&archiver->archive, file);
 	return rc;
 }
 
 /* log.json comes first, because a copy without it would look like damage. */
-static int create_both(struct sc_archive *archive, struct sc_span text, struct sc_err *err)
+static int create_both(struct sc_archiver *archiver, struct sc_span text, struct sc_err *err)
 {
-	const int rc = put_file(archive, SC_FILE_LOG, text, SC_STORE_ABSENT, err);
+	const int rc = put_file(archiver, SC_FILE_LOG, text, SC_STORE_ABSENT, err);
 
-	return rc < 0 ? rc : put_file(archive, SC_FILE_LOG_COPY, text, SC_STORE_ALWAYS, err);
+	return rc < 0 ? rc : put_file(archiver, SC_FILE_LOG_COPY, text, SC_STORE_ALWAYS, err);
 }
 
-int sc_archive_create_settings(struct sc_archive *archive, struct sc_err *err)
+int sc_archive_create_settings(struct sc_archiver *archiver, struct sc_err *err)
 {
 	struct sc_bytes text = { .max = SC_ARCHIVE_JSON_MAX };
-	int rc = make_text(archive, &text, err);
+	int rc = make_text(&archiver->archive, &text, err);
 
 	if (rc == 0)
-		rc = create_both(archive, sc_bytes_span(&text), err);
+		rc = create_both(archiver, sc_bytes_span(&text), err);
 	/* A copy that has claimed the archive meanwhile deletes unfinished uploads. */
 	if (rc == SC_E_NOLOG)
-		rc = create_both(archive, sc_bytes_span(&text), err);
+		rc = create_both(archiver, sc_bytes_span(&text), err);
 	sc_bytes_done(&text);
 	return rc == SC_E_BUSY ? 0 : rc;
 }
 
-static int put_both(struct sc_archive *archive, const struct sc_archive_stored *s,
+static int put_both(struct sc_archiver *archiver, const struct sc_archive_stored *s,
 		    struct sc_span text, struct sc_err *err)
 {
-	int rc = sc_archive_fence(archive, err);
+	int rc = sc_archive_fence(&archiver->archive, err);
 
 	if (rc < 0)
 		return rc;
 	if (!s->info.etag[0])
-		return create_both(archive, text, err);
+		return create_both(archiver, text, err);
 	/* The copy comes first, so that an interrupted change is made again. */
-	rc = put_file(archive, SC_FILE_LOG_COPY, text, SC_STORE_ALWAYS, err);
-	return rc < 0 ? rc : put_file(archive, SC_FILE_LOG, text, s->info.etag, err);
+	rc = put_file(archiver, SC_FILE_LOG_COPY, text, SC_STORE_ALWAYS, err);
+	return rc < 0 ? rc : put_file(archiver, SC_FILE_LOG, text, s->info.etag, err);
 }
 
 /* A change of one tier on a copy makes its limits for the other tier the newest too. */
@@ -145,7 +146,7 @@ static void warn_of_stricter(const struct sc_archive *archive, const struct sc_a
 		return;
 	sc_json_get_u64(&s->root, "epoch", &epoch);
 	if (epoch == archive->record.epoch || sc_archive_has_newer_limits(archive) ||
-	    sc_retention_keeps_all_of(&ours->retention, &archive->retention))
+	    sc_retention_keeps_all_of(&ours->retention, &archive->holdings->retention))
 		return;
 	sc_err_set(&warning, SC_E_PARTIAL, "replacing the retention limits of",
 		   "those of this log are later, and may keep fewer rows than its former owner's");
@@ -156,41 +157,42 @@ static void warn_of_stricter(const struct sc_archive *archive, const struct sc_a
 }
 
 /* SC_E_BUSY: somebody replaced it between the comparison and the write. */
-static int put_once(struct sc_archive *archive, bool write, struct sc_err *err)
+static int put_once(struct sc_archiver *archiver, bool write, struct sc_err *err)
 {
 	struct sc_bytes ours = { .max = SC_ARCHIVE_JSON_MAX };
 	struct sc_archive_stored s;
-	int rc = compare(archive, &s, err);
+	int rc = compare(&archiver->archive, &s, err);
 
 	if (rc == 0 && write)
-		rc = sc_log_reload(archive->log, err);
+		rc = sc_log_reload(archiver->archive.log, err);
 	if (rc >= 0 && write) {
-		warn_of_stricter(archive, &s);
-		rc = make_text(archive, &ours, err);
+		warn_of_stricter(&archiver->archive, &s);
+		rc = make_text(&archiver->archive, &ours, err);
 	}
 	if (rc == 0 && write &&
 	    (s.is_copy || !sc_span_equal(sc_bytes_span(&s.text), sc_bytes_span(&ours))))
-		rc = put_both(archive, &s, sc_bytes_span(&ours), err);
+		rc = put_both(archiver, &s, sc_bytes_span(&ours), err);
 	sc_bytes_done(&s.text);
 	sc_bytes_done(&ours);
 	return rc;
 }
 
-int sc_archive_put_log(struct sc_archive *archive, bool write, struct sc_err *err)
+int sc_archive_put_log(struct sc_archiver *archiver, bool write, struct sc_err *err)
 {
-	uint64_t version = sc_archive_log_version(archive->log);
+	uint64_t version = sc_archive_log_version(archiver->archive.log);
 	int rc = SC_E_BUSY;
 
 	/* Whoever replaced it has usually taken the archive over, which the next attempt reports. */
 	for (int i = 0; i < ATTEMPTS && rc == SC_E_BUSY; i++)
-		rc = put_once(archive, write, err);
+		rc = put_once(archiver, write, err);
 	if (rc == 0 && write)
-		archive->log_version = version;
+		archiver->log_version = version;
 	return rc;
 }
 
-int sc_archive_verify_settings(struct sc_archive *archive, struct sc_err *err)
+int sc_archive_verify_settings(struct sc_archiver *archiver, struct sc_err *err)
 {
+	struct sc_archive *archive = &archiver->archive;
 	struct sc_archive_stored main, copy = { .text.max = SC_ARCHIVE_JSON_MAX };
 	struct sc_err why;
 	int rc = sc_archive_read_stored(archive, &main, err), copied = 0;
@@ -207,32 +209,31 @@ int sc_archive_verify_settings(struct sc_archive *archive, struct sc_err *err)
 	if (differs)
 		rc = sc_archive_fence(archive, err);
 	if (differs && rc == 0)
-		rc = put_file(archive, SC_FILE_LOG_COPY, sc_bytes_span(&main.text), SC_STORE_ALWAYS,
-			      err);
+		rc = put_file(archiver, SC_FILE_LOG_COPY, sc_bytes_span(&main.text),
+			      SC_STORE_ALWAYS, err);
 	sc_bytes_done(&main.text);
 	sc_bytes_done(&copy.text);
 	return rc;
 }
 
-int sc_archive_put_table_settings(struct sc_archive *archive,
+int sc_archive_put_table_settings(struct sc_archiver *archiver,
 				  const struct sc_tables_settings *settings, struct sc_err *err)
 {
-	const char *key = SC_NAME_KEY(archive, SC_TABLES_RECORD);
+	const char *key = SC_NAME_KEY(&archiver->archive, SC_TABLES_RECORD);
 	struct sc_bytes text;
-	int rc = sc_archive_fence(archive, err);
+	int rc = sc_archive_fence(&archiver->archive, err);
 
 	if (rc < 0)
 		return rc;
-	SC_EXPECT(archive->role == SC_ROLE_OWNER || archive->role == SC_ROLE_TABLE_WRITER);
 	if (!settings)
-		return sc_store_delete(archive->store, key, err);
+		return sc_store_delete(archiver->writable, key, err);
 	sc_bytes_init(&text, SC_TABLES_RECORD_MAX);
-	if (sc_tables_record_format(archive->log,
+	if (sc_tables_record_format(archiver->archive.log,
 				    &(struct sc_tables_record){ .settings = *settings }, &text) < 0)
 		rc = sc_err_nomem(err, "cannot archive");
 	else
-		rc = sc_store_put(archive->store, key, text.data, text.len, SC_STORE_ALWAYS, NULL,
-				  err);
+		rc = sc_store_put(archiver->writable, key, text.data, text.len, SC_STORE_ALWAYS,
+				  NULL, err);
 	sc_bytes_done(&text);
 	return rc;
 }

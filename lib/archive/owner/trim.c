@@ -59,29 +59,29 @@ static int refuse_unarchived(const struct sc_archive *archive, uint64_t first, u
 
 /* *RET_NEXT is how far the recorded archive has the rows from FROM on. Without one, *RET_ARCHIVE stays NULL. */
 static int open_verified(struct sc_log *log, enum sc_copy copy, uint64_t from, uint64_t end,
-			 struct sc_archive **ret_archive, uint64_t *ret_next, struct sc_err *err)
+			 struct sc_archiver **ret_archive, uint64_t *ret_next, struct sc_err *err)
 {
 	const struct sc_archive_options options = { .now_us = sc_wall_us() };
 	int rc = sc_archive_open_recorded(log, NULL, SC_ARCHIVE_DRY | SC_ARCHIVE_OBSERVE,
 					  ret_archive, err);
-	struct sc_archive *archive = *ret_archive;
+	struct sc_archiver *archiver = *ret_archive;
 
 	*ret_next = from;
-	if (!archive)
+	if (!archiver)
 		return rc;
-	rc = sc_archive_check(archive, from, end, false, &options, err);
+	rc = sc_archive_check(archiver, from, end, false, &options, err);
 	if (rc == 0)
-		rc = sc_gate_verify(archive, copy, from, end, ret_next, err);
+		rc = sc_gate_verify(archiver, copy, from, end, ret_next, err);
 	return rc;
 }
 
 uint64_t sc_holdings_verified_reach(struct sc_log *log, uint64_t from, uint64_t end)
 {
-	struct sc_archive *archive = NULL;
+	struct sc_archiver *archiver = NULL;
 	struct sc_err ignored;
 
-	(void)open_verified(log, SC_COPY_LOCAL, from, end, &archive, &from, &ignored);
-	sc_archive_close(archive);
+	(void)open_verified(log, SC_COPY_LOCAL, from, end, &archiver, &from, &ignored);
+	sc_archiver_close(archiver);
 	return from;
 }
 
@@ -100,13 +100,13 @@ static void hint_damage(const struct sc_archive *archive, uint64_t first, uint64
 static int require_copies(struct sc_removal *r, struct sc_err *err)
 {
 	uint64_t next;
-	int rc = open_verified(r->log, r->copy, r->first, r->next, &r->archive, &next, err);
+	int rc = open_verified(r->log, r->copy, r->first, r->next, &r->archiver, &next, err);
 
-	r->drops = !r->archive;
-	if (rc < 0 || !r->archive || next == r->next)
+	r->drops = !r->archiver;
+	if (rc < 0 || !r->archiver || next == r->next)
 		return rc;
-	hint_damage(r->archive, next, next + 1);
-	return refuse_unarchived(r->archive, next, r->next, err);
+	hint_damage(&r->archiver->archive, next, next + 1);
+	return refuse_unarchived(&r->archiver->archive, next, r->next, err);
 }
 
 /* Finds the rows that have a copy. An archive that cannot be used has none. */
@@ -117,22 +117,22 @@ static void survey_copies(struct sc_removal *r, struct sc_ranges *confirmed,
 	struct sc_offsets rows = { .next = r->first };
 	struct sc_err why;
 	int rc = sc_archive_open_owned(r->log, NULL, SC_ARCHIVE_DRY | SC_ARCHIVE_OBSERVE,
-				       &r->archive, &why);
+				       &r->archiver, &why);
 
 	r->drops = true;
-	if (rc == 0 && !r->archive)
+	if (rc == 0 && !r->archiver)
 		return;
 	r->warn = warn;
 	if (rc == 0)
-		rc = sc_archive_check(r->archive, r->first, r->next, false, &options, &why);
+		rc = sc_archive_check(r->archiver, r->first, r->next, false, &options, &why);
 	if (rc == 0)
-		rc = sc_gate_survey(r->archive, r->copy, r->first, r->next, confirmed, &why);
+		rc = sc_gate_survey(r->archiver, r->copy, r->first, r->next, confirmed, &why);
 	if (rc < 0) {
 		warn(&why);
 		return;
 	}
-	while ((rows = sc_gate_first_spoiled(r->archive, confirmed, rows.next, r->next)).first)
-		hint_damage(r->archive, rows.first, rows.next);
+	while ((rows = sc_gate_first_spoiled(r->archiver, confirmed, rows.next, r->next)).first)
+		hint_damage(&r->archiver->archive, rows.first, rows.next);
 }
 
 /*
@@ -150,7 +150,7 @@ static void record_uploads(struct sc_archive *archive)
 	/* It may have taken the archive over since that was opened. */
 	if (sc_archive_record_read(archive->log, &stored, &ignored) == 0 &&
 	    stored.epoch < archive->epoch.epoch) {
-		archive->role = SC_ROLE_OBSERVER;
+		archive->dry = false;
 		(void)sc_holdings_save(archive, &ignored);
 	}
 	sc_archive_record_done(&stored);
@@ -184,10 +184,10 @@ int sc_holdings_trim(struct sc_log *log, uint64_t before, bool drop_unarchived,
 		rc = require_copies(&removal, err);
 	if (rc == 0)
 		rc = sc_gate_remove(&removal, &next, err);
-	if (rc == 0 && removal.archive && sc_archive_follows(removal.archive) &&
-	    removal.archive->record.end < before)
-		record_uploads(removal.archive);
-	sc_archive_close(removal.archive);
+	if (rc == 0 && removal.archiver && sc_archive_follows(&removal.archiver->archive) &&
+	    removal.archiver->archive.record.end < before)
+		record_uploads(&removal.archiver->archive);
+	sc_archiver_close(removal.archiver);
 	sc_ranges_done(&confirmed);
 	return rc;
 }

@@ -126,8 +126,9 @@ static bool has_row_of(struct sc_log *log, const struct sc_archive_items *list, 
 	return false;
 }
 
-bool sc_archive_needs_seal(struct sc_archive *archive, bool ships)
+bool sc_archive_needs_seal(struct sc_archiver *archiver, bool ships)
 {
+	struct sc_archive *archive = &archiver->archive;
 	struct sc_log_state state;
 	uint64_t from, shipped;
 
@@ -142,16 +143,17 @@ bool sc_archive_needs_seal(struct sc_archive *archive, bool ships)
 	if (has_row_of(archive->log, &archive->damaged, from) ||
 	    has_row_of(archive->log, &archive->unseen, from))
 		return true;
-	if (state.sealed_next < archive->crossed_next) /* only a segment can follow those pieces */
+	/* Only a segment can follow those pieces. */
+	if (state.sealed_next < archiver->holdings.crossed_next)
 		return true;
 	if (ships) /* that replaces a missing piece by itself */
 		return false;
-	shipped = MAX(sc_archive_status_shipped(archive), archive->disowned_next);
+	shipped = MAX(sc_archive_status_shipped(archive), archiver->disowned_next);
 	return sc_archive_shipped_reach(archive, from) < MIN(shipped, state.next_offset);
 }
 
 struct spare {
-	struct sc_archive *archive;
+	struct sc_archiver *archiver;
 	const struct sc_archive_item *item;
 };
 
@@ -162,21 +164,22 @@ static int remove_segment(void *arg, uint64_t next, struct sc_err *err)
 
 	if (next <= spare->item->last)
 		return 0;
-	rc = sc_archive_fence(spare->archive, err);
+	rc = sc_archive_fence(&spare->archiver->archive, err);
 	if (rc == 0)
-		rc = sc_archive_delete_spare(spare->archive,
-					     SC_ITEM_KEY(spare->archive, spare->item), err);
+		rc = sc_archive_delete_spare(
+			spare->archiver, SC_ITEM_KEY(&spare->archiver->archive, spare->item), err);
 	return MIN(rc, 0);
 }
 
 /* 1: other objects have all rows of the damaged ITEM, which is gone; 0: it is still needed. */
-static int retire(struct sc_archive *archive, const struct sc_archive_item *item,
+static int retire(struct sc_archiver *archiver, const struct sc_archive_item *item,
 		  struct sc_err *err)
 {
-	struct spare spare = { archive, item };
+	struct sc_archive *archive = &archiver->archive;
+	struct spare spare = { archiver, item };
 	const struct sc_removal removal = { .copy = SC_COPY_SPARE,
 					    .log = archive->log,
-					    .archive = archive,
+					    .archiver = archiver,
 					    .first = item->first,
 					    .next = item->last + 1,
 					    .remove = remove_segment,
@@ -189,7 +192,7 @@ static int retire(struct sc_archive *archive, const struct sc_archive_item *item
 					    item); /* a push deletes those that are spare */
 	if (item->last < archive->epoch.floor)
 		return 1;
-	if (archive->role != SC_ROLE_OWNER || archive->outdated)
+	if (!sc_archive_owns(archive) || archive->outdated)
 		return 0;
 	rc = sc_archive_is_alone(archive, item, err);
 	if (rc == 0)
@@ -250,23 +253,23 @@ static void tell_files(struct sc_archive *archive, const struct sc_archive_optio
 	}
 }
 
-int sc_archive_settle_damage(struct sc_archive *archive, const struct sc_archive_options *options,
+int sc_archive_settle_damage(struct sc_archiver *archiver, const struct sc_archive_options *options,
 			     struct sc_damage *damage, struct sc_err *err)
 {
 	struct sc_ranges *remaining = &damage->found[SC_RETAIN_ARCHIVE];
-	struct sc_archive_items *damaged = &archive->damaged;
+	struct sc_archive_items *damaged = &archiver->archive.damaged;
 	size_t kept = 0;
 	int rc = 0;
 
-	tell_files(archive, options);
+	tell_files(&archiver->archive, options);
 	for (size_t i = 0; i < damaged->count; i++) {
 		const struct sc_archive_item item = damaged->items[i];
-		int settled = rc < 0 ? 0 : retire(archive, &item, err);
+		int settled = rc < 0 ? 0 : retire(archiver, &item, err);
 
 		if (settled == 1 && item.piece)
 			sc_archive_tell(options, SC_ARCHIVE_REPAIRED, item.first, item.last, 0);
 		if (settled == 0 && rc == 0)
-			settled = tolerate(archive, &item, damage, err);
+			settled = tolerate(&archiver->archive, &item, damage, err);
 		if (settled == 1)
 			continue;
 		damaged->items[kept++] = item;
@@ -275,7 +278,7 @@ int sc_archive_settle_damage(struct sc_archive *archive, const struct sc_archive
 			rc = sc_err_nomem(err, "cannot verify");
 	}
 	if (rc == 0)
-		return forget_damage(archive, kept, err);
+		return forget_damage(&archiver->archive, kept, err);
 	damaged->count = kept;
 	return rc;
 }

@@ -28,16 +28,16 @@ int sc_archive_doubt(struct sc_archive *archive, const struct sc_ranges *offsets
 int sc_archive_verify_suspects(struct sc_archive *archive, const struct sc_archive_options *options,
 			       struct sc_err *err);
 /* For the owner: compares the second copy of log.json with the first, and rewrites it. */
-int sc_archive_verify_settings(struct sc_archive *archive, struct sc_err *err);
+int sc_archive_verify_settings(struct sc_archiver *archiver, struct sc_err *err);
 /* 1 if objects were found damaged or missing since the last listing, which this repeats; 0. */
 int sc_archive_relist(struct sc_archive *archive, struct sc_err *err);
 /* Whether archived rows are damaged or missing there, and the log has not sealed them yet. */
-bool sc_archive_needs_seal(struct sc_archive *archive, bool ships);
+bool sc_archive_needs_seal(struct sc_archiver *archiver, bool ships);
 /*
  * After a push: deletes the damaged objects whose rows others have, and reports each repair as a
  * step. Adds the offsets of the rest to those that DAMAGE has found, unless it accepts them.
  */
-int sc_archive_settle_damage(struct sc_archive *archive, const struct sc_archive_options *options,
+int sc_archive_settle_damage(struct sc_archiver *archiver, const struct sc_archive_options *options,
 			     struct sc_damage *damage, struct sc_err *err);
 
 /* The archive as the other copy for sc_repair_file. */

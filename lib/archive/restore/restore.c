@@ -35,7 +35,7 @@
 /* What the log is: from the archive's log.json. */
 static int read_settings(struct sc_restore *r, struct sc_err *err)
 {
-	struct sc_archive *archive = &r->archive;
+	struct sc_archive *archive = r->archive;
 	int rc = sc_archive_read_id(archive, err);
 
 	if (rc == SC_E_NOLOG &&
@@ -49,14 +49,14 @@ static int read_settings(struct sc_restore *r, struct sc_err *err)
 	if (rc < 0)
 		return rc;
 	rc = sc_archive_settings(archive, r->settings, err);
-	if (rc == 0 && sc_log_store(r->archive.log) && !r->o->detach && !r->o->copy) {
+	if (rc == 0 && sc_log_store(r->archive->log) && !r->o->detach && !r->o->copy) {
 		rc = sc_err_set(
 			err, SC_E_CONFIG, TRIED,
 			"it is replicated, and a restore would take the archive from its replicas");
-		sc_log_err(r->archive.log, err);
+		sc_log_err(r->archive->log, err);
 		sc_err_next(err,
 			    "run sc-log replicate --store %s; if that store is lost, add --detach",
-			    sc_log_store(r->archive.log));
+			    sc_log_store(r->archive->log));
 	}
 	r->settings->replica = (struct sc_replica_mark){ .revision = 0 };
 	return rc;
@@ -65,35 +65,35 @@ static int read_settings(struct sc_restore *r, struct sc_err *err)
 /* Raises NEXT above all offsets that the archive lists, or knows to be skipped. */
 static uint64_t pass_known(const struct sc_restore *r, uint64_t next)
 {
-	for (size_t i = 0; i < r->archive.epoch.burn_count; i++)
-		next = MAX(next, r->archive.epoch.burns[i].next);
-	return MAX(next, MAX(r->archive.listed_next, r->settings->next));
+	for (size_t i = 0; i < r->archive->epoch.burn_count; i++)
+		next = MAX(next, r->archive->epoch.burns[i].next);
+	return MAX(next, MAX(r->archive->listed_next, r->settings->next));
 }
 
 /* Before anything is changed: will there be a next offset? It is told of what the archive's names
  * say, so what is left of 2^64 is enough for any gap. */
 static int check_room(struct sc_restore *r, struct sc_err *err)
 {
-	const struct sc_takeovers kept = sc_takeovers_of(&r->archive);
+	const struct sc_takeovers kept = sc_takeovers_of(r->archive);
 	const uint64_t most = MAX(SC_ARCHIVE_JUMP_MAX + SC_RESTORE_JUMP, r->o->jump);
-	const uint64_t next = pass_known(r, sc_archive_state(&r->archive).next_offset);
+	const uint64_t next = pass_known(r, sc_archive_state(r->archive).next_offset);
 
 	if (most > SC_NEXT_MAX || next > SC_NEXT_MAX - most)
-		return sc_log_refuse_skip(r->archive.log, err);
-	return kept.count == kept.max ? sc_archive_too_often(&r->archive, err) : 0;
+		return sc_log_refuse_skip(r->archive->log, err);
+	return kept.count == kept.max ? sc_archive_too_often(r->archive, err) : 0;
 }
 
 /* What is there, as long as it is another's; and nothing was changed yet. */
 static int look(struct sc_restore *r, struct sc_err *err)
 {
 	int rc = sc_restore_list(r, err);
-	const struct sc_offsets lost = sc_archive_lost_start(&r->archive);
+	const struct sc_offsets lost = sc_archive_lost_start(r->archive);
 
 	if (rc == 0 && lost.first && !r->o->partial)
 		return sc_restore_hole(r, lost.first, lost.next, err);
-	if (rc == 0 && r->archive.unseen.count && !r->o->partial)
-		return sc_restore_hole(r, r->archive.unseen.items[0].first,
-				       r->archive.unseen.items[0].last + 1, err);
+	if (rc == 0 && r->archive->unseen.count && !r->o->partial)
+		return sc_restore_hole(r, r->archive->unseen.items[0].first,
+				       r->archive->unseen.items[0].last + 1, err);
 	if (rc == 0 && !r->report->resumed) /* else it was looked at when that one began */
 		rc = check_room(r, err);
 	return rc;
@@ -102,7 +102,7 @@ static int look(struct sc_restore *r, struct sc_err *err)
 /* The archive is this restore's, whoever had it: who it was goes into the report. */
 static int take_over(struct sc_restore *r, struct sc_err *err)
 {
-	struct sc_archive *archive = &r->archive;
+	struct sc_archive *archive = r->archive;
 	const struct sc_archive_record *ours = &archive->record;
 	int rc = sc_archive_load_record(archive, archive->log, err);
 
@@ -114,19 +114,19 @@ static int take_over(struct sc_restore *r, struct sc_err *err)
 		return sc_archive_fence(archive, err); /* it was ours: is it still? */
 	snprintf(r->report->host, sizeof(r->report->host), "%s", archive->epoch.host);
 	r->report->since_us = archive->epoch.since_us;
-	rc = sc_store_check_conditions(sc_archive_writable(archive), archive->prefix, err);
-	return rc < 0 ? rc : sc_archive_wrest(archive, err);
+	rc = sc_store_check_conditions(sc_archive_writable(&r->archiver), archive->prefix, err);
+	return rc < 0 ? rc : sc_archive_wrest(&r->archiver, err);
 }
 
 static int find_top(struct sc_restore *r, struct sc_err *err)
 {
 	int rc = 0;
 
-	for (r->top = r->archive.count; r->o->partial && r->top; r->top--) {
-		const struct sc_archive_item item = r->archive.items[r->top - 1];
+	for (r->top = r->archive->count; r->o->partial && r->top; r->top--) {
+		const struct sc_archive_item item = r->archive->items[r->top - 1];
 		struct sc_rebuilt rebuilt = { .segment = NULL };
 
-		rc = sc_archive_verify_item(&r->archive, item, err);
+		rc = sc_archive_verify_item(r->archive, item, err);
 		if (rc < 0)
 			rc = sc_restore_rebuild(r, &item, rc, &rebuilt, err);
 		sc_rebuilt_close(&rebuilt);
@@ -139,12 +139,12 @@ static int find_top(struct sc_restore *r, struct sc_err *err)
 /* If an intact piece ends at LAST, the log continues its chain, so that readers get from it to later rows. */
 static int lose_up_to(struct sc_restore *r, uint64_t last, struct sc_err *err)
 {
-	const struct sc_archive_items *ships = &r->archive.ships;
+	const struct sc_archive_items *ships = &r->archive->ships;
 	const struct sc_archive_item *piece = ships->count ? &ships->items[ships->count - 1] : NULL;
 	struct sc_err ignored;
 	struct sc_hash chain;
 	const bool has_chain = piece && piece->last == last &&
-			       sc_archive_blocks_chain(&r->archive, piece, &chain, &ignored) == 0;
+			       sc_archive_blocks_chain(r->archive, piece, &chain, &ignored) == 0;
 
 	return sc_build_lose(r->build, r->lost_rows, last, has_chain ? &chain : NULL, err);
 }
@@ -170,12 +170,12 @@ static uint64_t count_assigned(const struct sc_archive_epoch *epoch, uint64_t fi
  */
 static struct sc_floor find_floor(struct sc_restore *r, uint64_t first)
 {
-	const struct sc_archive_epoch *epoch = &r->archive.epoch;
+	const struct sc_archive_epoch *epoch = &r->archive->epoch;
 	struct sc_floor floor = r->settings->floor;
 	struct sc_log_point start;
 	struct sc_err ignored;
 
-	if (sc_archive_start(&r->archive, &start, &ignored) == 1)
+	if (sc_archive_start(r->archive, &start, &ignored) == 1)
 		floor = (struct sc_floor){ start.offset, start.rows, start.bytes };
 	if (floor.offset <= first) {
 		floor.rows += count_assigned(epoch, floor.offset, first);
@@ -193,7 +193,7 @@ static struct sc_floor find_floor(struct sc_restore *r, uint64_t first)
  */
 static int note_lost_end(struct sc_restore *r, struct sc_err *err)
 {
-	const struct sc_archive *archive = &r->archive;
+	const struct sc_archive *archive = r->archive;
 	const struct sc_archive_items all[] = { archive->unseen,
 						archive->ships,
 						{ archive->items, archive->count, 0 } };
@@ -217,7 +217,7 @@ static int note_lost_end(struct sc_restore *r, struct sc_err *err)
 /* The end of the last segment is where the rest continues. */
 static int begin_build(struct sc_restore *r, struct sc_err *err)
 {
-	struct sc_archive *archive = &r->archive;
+	struct sc_archive *archive = r->archive;
 	struct sc_archive_segment *segment = NULL;
 	struct sc_rebuilt rebuilt = { .segment = NULL };
 	int rc = find_top(r, err);
@@ -253,8 +253,8 @@ static uint64_t jump_of(const struct sc_restore *r, int64_t last_us)
 static int publish_burn(struct sc_restore *r, const struct sc_archive_epoch *now,
 			struct sc_err *err)
 {
-	struct sc_archive *archive = &r->archive;
-	int rc = r->o->copy ? 0 : sc_archive_write_epoch(archive, now, err);
+	struct sc_archive *archive = r->archive;
+	int rc = r->o->copy ? 0 : sc_archive_write_epoch(&r->archiver, now, err);
 
 	if (rc != SC_E_BUSY)
 		return rc;
@@ -267,7 +267,7 @@ static int publish_burn(struct sc_restore *r, const struct sc_archive_epoch *now
 /* The burned range of this epoch, published; then the log's next offset is behind it. */
 static int burn(struct sc_restore *r, struct sc_err *err)
 {
-	struct sc_archive_epoch now = r->archive.epoch;
+	struct sc_archive_epoch now = r->archive->epoch;
 	uint64_t last;
 	const struct sc_log_point end = sc_build_end(r->build, &last);
 	uint64_t first = last + 1, next = pass_known(r, end.offset), jump;
@@ -292,10 +292,10 @@ static int burn(struct sc_restore *r, struct sc_err *err)
 	}
 	jump = jump_of(r, end.time_us);
 	if (jump > SC_NEXT_MAX || next > SC_NEXT_MAX - jump)
-		return sc_log_refuse_skip(r->archive.log, err);
+		return sc_log_refuse_skip(r->archive->log, err);
 	next += jump;
 	if (!sc_archive_burn_add(&now, &(struct sc_archive_burn){ now.epoch, first, next, first }))
-		return sc_archive_too_often(&r->archive, err);
+		return sc_archive_too_often(r->archive, err);
 	r->report->next = next;
 	return publish_burn(r, &now, err);
 }
@@ -305,7 +305,7 @@ static bool is_intact(struct sc_restore *r, const struct sc_archive_item *item)
 {
 	struct sc_err ignored;
 
-	return !item->folded && sc_archive_verify_item(&r->archive, *item, &ignored) == 0;
+	return !item->folded && sc_archive_verify_item(r->archive, *item, &ignored) == 0;
 }
 
 /*
@@ -318,12 +318,12 @@ static int inherit_damage(struct sc_restore *r, struct sc_err *err)
 	struct sc_damage damage = { .hash = 0 };
 	struct sc_ranges *found = &losses.rows[SC_LOSS_FOUND];
 	struct sc_ranges *accepted = &losses.rows[SC_LOSS_ACCEPTED];
-	int rc = sc_losses_read(r->archive.log, &losses, err);
+	int rc = sc_losses_read(r->archive->log, &losses, err);
 
-	sc_ranges_clip(accepted, r->archive.epoch.floor, r->settings->floor.offset);
-	sc_ranges_clip(found, r->archive.epoch.floor, r->settings->floor.offset);
-	for (size_t i = 0; rc == 0 && i < r->archive.count; i++) {
-		const struct sc_archive_item *item = &r->archive.items[i];
+	sc_ranges_clip(accepted, r->archive->epoch.floor, r->settings->floor.offset);
+	sc_ranges_clip(found, r->archive->epoch.floor, r->settings->floor.offset);
+	for (size_t i = 0; rc == 0 && i < r->archive->count; i++) {
+		const struct sc_archive_item *item = &r->archive->items[i];
 		const bool was_found = sc_ranges_overlap(found, item->first, item->last + 1);
 		const bool was_accepted = sc_ranges_reach(accepted, item->first) > item->last;
 		const bool is_new = item->first == r->unreadable && !was_accepted;
@@ -337,7 +337,7 @@ static int inherit_damage(struct sc_restore *r, struct sc_err *err)
 	if (rc == 0)
 		rc = sc_ranges_add_all(&damage.found[SC_RETAIN_ARCHIVE], &r->rebuilt, err);
 	if (rc == 0)
-		rc = sc_damage_write(r->archive.log, &damage, err);
+		rc = sc_damage_write(r->archive->log, &damage, err);
 	sc_damage_done(&damage);
 	sc_losses_done(&losses);
 	return rc;
@@ -355,27 +355,27 @@ static int fetch_records(struct sc_restore *r, struct sc_err *err)
 		if (file->form == SC_FORM_MESSAGES) {
 			has_messages = true;
 		} else if (file->form == SC_FORM_OUTAGES) {
-			rc = sc_archive_outages_fetch(&r->archive, err);
+			rc = sc_archive_outages_fetch(r->archive, err);
 		} else {
 			assert(!strcmp(file->name,
 				       SC_TABLES_RECORD)); /* a new file needs a branch */
-			rc = sc_archive_inherit_table(&r->archive, err);
+			rc = sc_archive_inherit_table(r->archive, err);
 		}
 	}
 	if (rc < 0 || !has_messages)
 		return rc;
-	return sc_archive_refused_restore(&r->archive, r->last, sc_build_facts(r->build), err);
+	return sc_archive_refused_restore(&r->archiver, r->last, sc_build_facts(r->build), err);
 }
 
 /* The rest, which makes it a log. */
 static int finish(struct sc_restore *r, struct sc_err *err)
 {
-	struct sc_archive *archive = &r->archive;
+	struct sc_archive *archive = r->archive;
 	int rc;
 
 	r->settings->next = r->report->next; /* so that a new archive knows of the gap too */
 	rc = sc_build_finish(r->build, r->report->next, err);
-	archive->unsaved = true;
+	archive->holdings->unsaved = true;
 	if (rc == 0)
 		rc = sc_holdings_save(archive, err);
 	if (rc == 0)
@@ -386,7 +386,7 @@ static int finish(struct sc_restore *r, struct sc_err *err)
 		rc = inherit_damage(r, err);
 	if (rc == 0 && !r->o->copy)
 		rc = sc_archive_fence(archive, err); /* nobody replaced us meanwhile */
-	archive->confirmed_us = sc_wall_us();
+	archive->holdings->confirmed_us = sc_wall_us();
 	if (rc == 0 && !r->o->copy &&
 	    archive->ships.count) /* only the log can know of the newest piece */
 		sc_archive_status_save(archive);
@@ -396,7 +396,7 @@ static int finish(struct sc_restore *r, struct sc_err *err)
 static int stopped(struct sc_restore *r, struct sc_err *err)
 {
 	sc_err_set(err, SC_E_TIMEOUT, TRIED, "stopped on request");
-	sc_log_err(r->archive.log, err);
+	sc_log_err(r->archive->log, err);
 	sc_err_next(err, "run it again to resume");
 	return SC_E_TIMEOUT;
 }
@@ -405,14 +405,14 @@ static void name_archive(const struct sc_restore *r)
 {
 	struct sc_restore_report *report = r->report;
 
-	snprintf(report->url, sizeof(report->url), "%s", r->archive.url);
-	snprintf(report->stream_id, sizeof(report->stream_id), "%s", r->archive.stream_id);
+	snprintf(report->url, sizeof(report->url), "%s", r->archive->url);
+	snprintf(report->stream_id, sizeof(report->stream_id), "%s", r->archive->stream_id);
 }
 
 /* A log cannot have a journal before its segments. */
 static void mention_earlier_pieces(const struct sc_restore *r)
 {
-	const struct sc_archive_items *ships = &r->archive.ships;
+	const struct sc_archive_items *ships = &r->archive->ships;
 	const uint64_t floor = r->settings->floor.offset;
 	struct sc_err warning;
 
@@ -421,9 +421,9 @@ static void mention_earlier_pieces(const struct sc_restore *r)
 	sc_err_set(&warning, SC_E_PARTIAL, "restoring",
 		   "the shipped rows before offset %llu stay in the archive only",
 		   (unsigned long long)floor);
-	sc_log_err(r->archive.log, &warning);
+	sc_log_err(r->archive->log, &warning);
 	sc_err_next(&warning, "sc-catchup reads them from there");
-	r->archive.warn(&warning);
+	r->archive->warn(&warning);
 }
 
 static void fill_report(struct sc_restore *r)
@@ -438,13 +438,13 @@ static void fill_report(struct sc_restore *r)
 		report->first = report->rows ? r->settings->floor.offset : 0;
 	report->last = report->rows ? r->last : 0;
 	report->last_us = report->rows ? end.time_us : 0;
-	report->epoch = r->archive.epoch.epoch;
+	report->epoch = r->archive->epoch.epoch;
 	name_archive(r);
 }
 
 static int run(struct sc_restore *r, struct sc_err *err)
 {
-	struct sc_archive *archive = &r->archive;
+	struct sc_archive *archive = r->archive;
 	const struct sc_keep limit = { .age_us = r->o->keep_age_us, .bytes = r->o->keep_bytes };
 	size_t left = 0;
 	int rc = r->o->copy ? 0 : take_over(r, err);
@@ -471,7 +471,7 @@ static int run(struct sc_restore *r, struct sc_err *err)
 	if (rc == 0 && !r->stopped)
 		rc = burn(r, err);
 	if (rc == 0 && !r->stopped && !r->o->copy)
-		rc = sc_archive_publish(archive, err);
+		rc = sc_archive_publish(&r->archiver, err);
 	if (rc == 0 && !r->stopped)
 		rc = sc_restore_segments(r, r->top ? MIN(left, r->top - 1) : 0, err);
 	if (rc == 0 && !r->stopped)
@@ -495,7 +495,7 @@ static int run(struct sc_restore *r, struct sc_err *err)
 /* Killed just before it said so: there is a log. */
 static int report_finished(struct sc_restore *r, struct sc_err *err)
 {
-	struct sc_archive *archive = &r->archive;
+	struct sc_archive *archive = r->archive;
 	struct sc_log_state state;
 	struct sc_log *log = NULL;
 	int rc = sc_log_open(sc_log_path(archive->log), SC_LOG_READ, &log, err);
@@ -538,15 +538,15 @@ static int run_copy(struct sc_restore *r, const char *url, struct sc_err *err)
 	int rc;
 
 	snprintf(command, sizeof(command), "sc-log restore %s --archive %s --copy",
-		 SC_WORD(sc_log_path(r->archive.log)), url);
-	sc_uuid(r->archive.record.owner); /* a name that owns nothing */
+		 SC_WORD(sc_log_path(r->archive->log)), url);
+	sc_uuid(r->archive->record.owner); /* a name that owns nothing */
 	rc = sc_build_claim(r->build, "command", command, err);
 	for (int i = 0; rc >= 0; i++) {
 		rc = run(r, err);
 		if (rc != SC_E_NOLOG || i == COPY_ATTEMPTS)
 			break;
 		*r->report = (struct sc_restore_report){ .resumed = r->report->resumed };
-		r->done = r->total = r->pace_rows = r->archive.record.held.count = 0;
+		r->done = r->total = r->pace_rows = r->archive->record.held.count = 0;
 		rc = look(r, err);
 	}
 	return rc;
@@ -567,9 +567,9 @@ static void explain_existing(struct sc_restore *r, struct sc_err *err)
 {
 	struct sc_err ignored;
 
-	if (sc_archive_read_id(&r->archive, &ignored) == 0 &&
-	    sc_restore_finds_stranger(sc_log_path(r->archive.log), r->archive.stream_id))
-		sc_holdings_advise_stranger(&r->archive, err);
+	if (sc_archive_read_id(r->archive, &ignored) == 0 &&
+	    sc_restore_finds_stranger(sc_log_path(r->archive->log), r->archive->stream_id))
+		sc_holdings_advise_stranger(r->archive, err);
 }
 
 static int restore(struct sc_restore *r, struct sc_err *err)
@@ -581,19 +581,20 @@ static int restore(struct sc_restore *r, struct sc_err *err)
 	if (rc < 0 || rc == SC_BUILD_COMMITTED)
 		return rc < 0 ? rc : report_finished(r, err);
 	r->report->resumed = rc == SC_BUILD_CLAIMED;
-	r->archive.role = r->o->copy ? SC_ROLE_COPIER : SC_ROLE_RESTORER;
-	r->archive.view.lists_all = true;
+	r->archive->role = SC_ROLE_RESTORER;
+	r->archiver.writable = r->o->copy ? NULL : r->archive->store;
+	r->archive->view.lists_all = true;
 	r->settings = sc_build_settings(r->build);
 	rc = read_settings(r, err);
 	if (rc == 0)
 		rc = look(r, err);
 	if (rc == 0 && r->o->copy)
-		return run_copy(r, r->archive.url, err);
+		return run_copy(r, r->archive->url, err);
 	sc_build_like(r->build, r->o->backup);
 	if (rc == 0)
-		rc = r->o->command
-			     ? sc_build_claim(r->build, "command", r->o->command, err)
-			     : sc_build_claim(r->build, "url", sc_store_url(r->archive.store), err);
+		rc = r->o->command ? sc_build_claim(r->build, "command", r->o->command, err)
+				   : sc_build_claim(r->build, "url",
+						    sc_store_url(r->archive->store), err);
 	return rc < 0 ? rc : run(r, err);
 }
 
@@ -602,13 +603,13 @@ static int connect_archive(struct sc_restore *r, const char *url, struct sc_err 
 {
 	struct sc_log *log = sc_build_log(r->build);
 	struct sc_archive *found = NULL;
-	struct sc_archive_record *record = &r->archive.record;
+	struct sc_archive_record *record = &r->archive->record;
 	struct sc_bytes text;
 	const char *name;
 	int rc = r->o->copy ? sc_archive_open(url, r->o->settings, &found, NULL) : SC_E_NOLOG;
 
 	if (rc < 0)
-		return sc_archive_begin(&r->archive, log, url, sc_log_name(log), r->o->settings,
+		return sc_archive_begin(&r->archiver, log, url, sc_log_name(log), r->o->settings,
 					err);
 	name = strrchr(found->url, '/') + 1;
 	text = sc_bytes_fixed(record->url, sizeof(record->url) - 1);
@@ -616,14 +617,16 @@ static int connect_archive(struct sc_restore *r, const char *url, struct sc_err 
 	if (sc_store_is_s3(url) || sc_percent_decode(&text, sc_span_str(name), 0) < 0)
 		sc_bytes_puts(&text, name);
 	sc_archive_close(found);
-	return sc_archive_begin(&r->archive, log, SC_RECORD_DIRECTORY(record),
+	return sc_archive_begin(&r->archiver, log, SC_RECORD_DIRECTORY(record),
 				sc_archive_record_name(record), r->o->settings, err);
 }
 
 int sc_log_restore(const char *path, const char *url, const struct sc_restore_options *options,
 		   struct sc_restore_report *ret_report, struct sc_err *err)
 {
-	struct sc_restore r = { .o = options, .report = ret_report };
+	struct sc_restore r = { .o = options,
+				.archive = &r.archiver.archive,
+				.report = ret_report };
 	int rc = sc_build_new(path, TRIED, &r.build, err);
 
 	memset(ret_report, 0, sizeof(*ret_report));
@@ -637,7 +640,7 @@ int sc_log_restore(const char *path, const char *url, const struct sc_restore_op
 	if (rc == 0)
 		rc = restore(&r, err);
 	sc_ranges_done(&r.rebuilt);
-	sc_archive_done(&r.archive);
+	sc_archive_done(r.archive);
 	sc_build_free(r.build);
 	return rc;
 }

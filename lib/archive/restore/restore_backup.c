@@ -154,13 +154,13 @@ static int record_limits(const struct backup *b, struct sc_log *log, struct sc_e
 
 static int compare(struct backup *b, struct sc_err *err)
 {
-	struct sc_archive *archive = NULL;
+	struct sc_archiver *archiver = NULL;
 	struct sc_archive_state state;
 	struct sc_fork fork;
 	int rc = sc_archive_open_only(b->log, b->url, b->name, b->o->settings,
-				      SC_ARCHIVE_DRY | SC_ARCHIVE_NO_RECORD, &archive, err);
+				      SC_ARCHIVE_DRY | SC_ARCHIVE_NO_RECORD, &archiver, err);
 
-	if (rc == SC_E_NOLOG || (rc == 0 && !archive->epoch.epoch)) {
+	if (rc == SC_E_NOLOG || (rc == 0 && !archiver->archive.epoch.epoch)) {
 		rc = sc_err_set(err, SC_E_NOLOG, TRIED, "there is no archive '%s' in '%s'", b->name,
 				b->url);
 		sc_err_on(err, "backup", sc_log_path(b->log));
@@ -169,17 +169,17 @@ static int compare(struct backup *b, struct sc_err *err)
 		sc_err_cause(err, SC_CAUSE_ARCHIVE_MISSING);
 	}
 	if (rc == 0)
-		rc = sc_holdings_find_fork(archive, true, &fork, err);
+		rc = sc_holdings_find_fork(&archiver->archive, true, &fork, err);
 	if (rc == 0) {
-		state = sc_archive_state(archive);
+		state = sc_archive_state(&archiver->archive);
 		b->archive_next = state.next_offset;
 		b->fork = fork.offset;
 		b->report->archive_floor = state.floor;
-		rc = sc_archive_raise_to_skip(archive, &b->archive_next, err);
+		rc = sc_archive_raise_to_skip(&archiver->archive, &b->archive_next, err);
 	}
 	if (rc == 0)
-		rc = compare_settings(b, archive, err);
-	sc_archive_close(archive);
+		rc = compare_settings(b, &archiver->archive, err);
+	sc_archiver_close(archiver);
 	return rc;
 }
 
@@ -289,22 +289,22 @@ static int open_locked(struct backup *b, struct sc_log **ret_log, struct sc_err 
 static int take_archive(struct backup *b, struct sc_log *log, struct sc_err *err)
 {
 	struct sc_archive_seizure seizure = { .no_jump = true };
-	struct sc_archive *archive = NULL;
-	int rc = sc_archive_seize(log, b->url, b->o->settings, &seizure, &archive, err);
+	struct sc_archiver *archiver = NULL;
+	int rc = sc_archive_seize(log, b->url, b->o->settings, &seizure, &archiver, err);
 
-	if (archive) {
-		snprintf(b->report->url, sizeof(b->report->url), "%s", archive->url);
+	if (archiver) {
+		snprintf(b->report->url, sizeof(b->report->url), "%s", archiver->archive.url);
 		memcpy(b->report->host, seizure.host, sizeof(seizure.host));
 		b->report->since_us = seizure.since_us;
 		b->report->epoch = seizure.epoch;
 	}
-	if (rc == 0 && archive) /* it may have later outages and messages than the backup */
-		rc = sc_archive_sides_sync(archive, false, err);
-	if (rc == 0 && archive) /* a backup has recorded none of its trims as a loss */
-		rc = sc_archive_losses_survey(archive, SC_LOSS_DROPPED, err);
-	if (rc == 0 && archive) /* only the log can know of the newest piece */
-		sc_archive_status_save(archive);
-	sc_archive_close(archive);
+	if (rc == 0 && archiver) /* it may have later outages and messages than the backup */
+		rc = sc_archive_sides_sync(archiver, false, err);
+	if (rc == 0 && archiver) /* a backup has recorded none of its trims as a loss */
+		rc = sc_archive_losses_survey(&archiver->archive, SC_LOSS_DROPPED, err);
+	if (rc == 0 && archiver) /* only the log can know of the newest piece */
+		sc_archive_status_save(&archiver->archive);
+	sc_archiver_close(archiver);
 	/* The same command would now find its path taken. A refusal has advice of its own. */
 	if (rc < 0 && !b->in_place && err && !err->cause)
 		sc_err_next(

@@ -21,10 +21,10 @@ int sc_restore_hole(struct sc_restore *r, uint64_t offset, uint64_t next, struct
 {
 	sc_err_set(err, SC_E_DATA, TRIED,
 		   "'%s' has a hole: no object has the rows from offset %llu up to %llu",
-		   r->archive.url, (unsigned long long)offset, (unsigned long long)next);
-	sc_log_err(r->archive.log, err);
+		   r->archive->url, (unsigned long long)offset, (unsigned long long)next);
+	sc_log_err(r->archive->log, err);
 	sc_err_next(err, "replace the missing objects, or restore the intact rows with --partial");
-	sc_err_field_str(err, "file", r->archive.url);
+	sc_err_field_str(err, "file", r->archive->url);
 	sc_err_field_u64(err, "last_good", offset - 1);
 	return SC_E_DATA;
 }
@@ -60,7 +60,7 @@ static int add_object(struct sc_restore *r, struct sc_forecast *ahead,
 	uint64_t last, next = sc_build_end(r->build, &last).offset;
 	bool joined = false;
 	const char *data;
-	int rc = sc_archive_blocks_open(&r->archive, item, ahead, &blocks, err);
+	int rc = sc_archive_blocks_open(r->archive, item, ahead, &blocks, err);
 
 	while (rc >= 0 && (rc = sc_archive_blocks_next(blocks, &block, &data, err)) == 1) {
 		if (!joined)
@@ -81,10 +81,10 @@ static int add_object(struct sc_restore *r, struct sc_forecast *ahead,
 
 int sc_restore_journals(struct sc_restore *r, struct sc_err *err)
 {
-	const struct sc_archive_items *ships = &r->archive.ships;
+	const struct sc_archive_items *ships = &r->archive->ships;
 	uint64_t last;
 	size_t i = sc_archive_at(ships->items, ships->count, sc_build_end(r->build, &last).offset);
-	struct sc_forecast *ahead = sc_forecast_new(&r->archive, 0, UINT64_MAX);
+	struct sc_forecast *ahead = sc_forecast_new(r->archive, 0, UINT64_MAX);
 	int rc = 0;
 
 	for (; rc == 0 && i < ships->count && sc_restore_goes_on(r, ships->items[i].bytes); i++) {

@@ -19,7 +19,8 @@ struct sc_restore {
 	const struct sc_restore_options *o;
 	struct sc_build *build;
 	struct sc_settings *settings; /* the build's */
-	struct sc_archive archive;
+	struct sc_archiver archiver;
+	struct sc_archive *archive; /* the archiver's */
 	struct sc_restore_report *report;
 	bool stopped;
 	size_t top;               /* the segments from this one on are damaged */

@@ -41,8 +41,8 @@ static int describe_last_copy(const struct sc_restore *r, struct sc_offsets rows
 		   "the archived copy of offsets %" PRIu64 " to %" PRIu64 " is damaged or missing, "
 		   "so only the unfinished restore has them",
 		   rows.first, rows.next - 1);
-	sc_log_err(r->archive.log, err);
-	sc_err_field_str(err, "file", r->archive.url);
+	sc_log_err(r->archive->log, err);
+	sc_err_field_str(err, "file", r->archive->url);
 	sc_err_field_u64(err, "last_good", rows.first - 1);
 	sc_err_range(err, rows.first, rows.next - 1);
 	return SC_E_DATA;
@@ -56,14 +56,14 @@ int sc_restore_release(struct sc_restore *r,
 	struct sc_err warning;
 	int rc = r->report->resumed ? list(r->build, &rows, err) : 0;
 
-	sc_ranges_clip(&rows, r->archive.epoch.floor, UINT64_MAX);
+	sc_ranges_clip(&rows, r->archive->epoch.floor, UINT64_MAX);
 	if (rc == 0)
-		rc = remove_archived(&r->archive, true, &rows, err);
+		rc = remove_archived(r->archive, true, &rows, err);
 	if (rc == 0 && rows.count && !r->o->partial)
 		rc = describe_last_copy(r, rows.items[0], err);
 	for (size_t i = 0; rc == 0 && i < rows.count; i++) {
 		describe_last_copy(r, rows.items[i], &warning);
-		r->archive.warn(&warning);
+		r->archive->warn(&warning);
 	}
 	sc_ranges_done(&rows);
 	return rc;

@@ -59,14 +59,14 @@ static int download(struct sc_restore *r, struct sc_forecast *ahead,
 		    struct sc_err *err)
 {
 	char name[SC_STORE_URL_SIZE + SC_ARCHIVE_KEY];
-	struct object object = { .store = r->archive.store, .ahead = ahead, .size = item->bytes };
+	struct object object = { .store = r->archive->store, .ahead = ahead, .size = item->bytes };
 	struct sc_build_segment segment = { item->first, item->last, item->bytes,
 					    name,        fetch,      &object };
 	struct sc_rebuilt rebuilt = { .segment = NULL };
 	int rc;
 
 	sc_forecast_enter(ahead, SC_FORECAST_RESTORE, item);
-	sc_archive_key(&r->archive, item, object.key);
+	sc_archive_key(r->archive, item, object.key);
 	snprintf(name, sizeof(name), "%s/%s", sc_store_url(object.store), object.key);
 	rc = sc_build_add_segment(r->build, &segment, ret_info, err);
 	if (rc == 0)
@@ -97,7 +97,7 @@ static int joins(struct sc_restore *r, const struct sc_segment_info *info,
 	uint64_t behind = info->tie.rows_before + info->rows, shipped = 0;
 	int rc;
 
-	if (front->at == r->archive.count)
+	if (front->at == r->archive->count)
 		return 1;
 	if (behind == front->rows)
 		/* or the same rows, which another copy of the log got in other commits */
@@ -105,9 +105,9 @@ static int joins(struct sc_restore *r, const struct sc_segment_info *info,
 	if (front->overlap && front->overlap <= info->last + 1)
 		return 0;
 	/* Rows that were trimmed before they were sealed are only in pieces. */
-	rc = sc_archive_rows_shipped(&r->archive, info->last + 1, front->first, &shipped, err);
+	rc = sc_archive_rows_shipped(r->archive, info->last + 1, front->first, &shipped, err);
 	if (rc == 0 &&
-	    sc_join_find(sc_archive_facts(&r->archive), SC_EDGE(info->last + 1, behind + shipped),
+	    sc_join_find(sc_archive_facts(r->archive), SC_EDGE(info->last + 1, behind + shipped),
 			 SC_EDGE(front->first, front->rows)) == SC_JOIN_OFFSET_GAP)
 		return 0;
 	if (r->o->partial && (rc == 0 || rc == SC_E_NOLOG))
@@ -124,7 +124,7 @@ static int joins(struct sc_restore *r, const struct sc_segment_info *info,
 static int add_segments(struct sc_restore *r, struct sc_forecast *ahead, size_t left,
 			struct sc_err *err)
 {
-	struct sc_archive *archive = &r->archive;
+	struct sc_archive *archive = r->archive;
 	struct sc_segment_info info = { .rows = 0 };
 	struct front front = { .at = archive->count };
 	int rc = 1;
@@ -171,8 +171,8 @@ static int add_segments(struct sc_restore *r, struct sc_forecast *ahead, size_t 
 
 int sc_restore_segments(struct sc_restore *r, size_t left, struct sc_err *err)
 {
-	uint64_t from = left < r->top ? r->archive.items[left].first : 0;
-	struct sc_forecast *ahead = sc_forecast_new(&r->archive, from, UINT64_MAX);
+	uint64_t from = left < r->top ? r->archive->items[left].first : 0;
+	struct sc_forecast *ahead = sc_forecast_new(r->archive, from, UINT64_MAX);
 	int rc = add_segments(r, ahead, left, err);
 
 	sc_forecast_free(ahead);

@@ -10,24 +10,24 @@ int sc_restore_rebuild(struct sc_restore *r, const struct sc_archive_item *item,
 	int rc = 0;
 
 	if (failure == SC_E_DATA || failure == SC_E_NOLOG)
-		rc = sc_rebuilt_open(&r->archive, item, ret_rebuilt, err);
+		rc = sc_rebuilt_open(r->archive, item, ret_rebuilt, err);
 	if (rc != 1)
 		return rc < 0 ? rc : failure;
 	if (!sc_ranges_overlap(&r->rebuilt, item->first, item->last + 1)) {
 		sc_err_set(&warning, SC_E_PARTIAL, "cannot use a segment of",
 			   "the one with offsets %" PRIu64 " to %" PRIu64 " is damaged or missing",
 			   item->first, item->last);
-		sc_err_on(&warning, "archive", r->archive.url);
+		sc_err_on(&warning, "archive", r->archive->url);
 		sc_err_next(&warning, "using the shipped copy of its rows; to repair the archive, "
 				      "run sc-seal --scrub 0 on the log that owns it");
-		r->archive.warn(&warning);
+		r->archive->warn(&warning);
 	}
 	return sc_ranges_add(&r->rebuilt, item->first, item->last + 1, err);
 }
 
 int sc_restore_list(struct sc_restore *r, struct sc_err *err)
 {
-	struct sc_archive *archive = &r->archive;
+	struct sc_archive *archive = r->archive;
 	int rc = sc_archive_refresh(archive, err);
 
 	for (size_t i = 0; rc == 0 && i < archive->unseen.count; i++) {

@@ -26,34 +26,36 @@ static uint64_t hash_of(const struct sc_bytes *text)
 	return text->len ? XXH3_64bits(text->data, text->len) : 0;
 }
 
-static int exchange(struct sc_archive *archive, bool has_own, struct sc_bytes *text,
+static int exchange(struct sc_archiver *archiver, bool has_own, struct sc_bytes *text,
 		    struct sc_err *err)
 {
-	int rc = sc_archive_outages_get(archive, text, err);
+	int rc = sc_archive_outages_get(&archiver->archive, text, err);
 	uint64_t archived = hash_of(text);
 
 	if (rc == SC_E_DATA && has_own && sc_err_has_cause(err, SC_CAUSE_DAMAGED)) {
 		sc_err_next(err, "replacing it with the log's copy");
-		archive->warn(err);
+		archiver->archive.warn(err);
 		rc = 0;
 	}
 	if (rc == 0 && (has_own || text->len))
-		rc = sc_outages_merge(archive->log, text, err);
+		rc = sc_outages_merge(archiver->archive.log, text, err);
 	if (rc < 0 || hash_of(text) == archived)
 		return rc;
-	return sc_archive_put(archive, SC_OUTAGES_FILE, text, err);
+	return sc_archive_put(archiver, SC_OUTAGES_FILE, text, err);
 }
 
 /* *GIVEN is the hash of the file as it was last exchanged. */
-static int sync_outages(struct sc_archive *archive, bool force, uint32_t *given, struct sc_err *err)
+static int sync_outages(struct sc_archiver *archiver, bool force, uint32_t *given,
+			struct sc_err *err)
 {
+	struct sc_archive *archive = &archiver->archive;
 	struct sc_bytes text = SC_OUTAGES_TEXT, own = text;
 	struct sc_err damage;
 	int rc = sc_outages_load(archive->log, &own, err);
 	const uint32_t before = hash_of(&own) >> 32;
 
 	if (rc == 0 && (force || before != *given)) {
-		rc = exchange(archive, own.len > 0, &text, err);
+		rc = exchange(archiver, own.len > 0, &text, err);
 		if (rc == 0)
 			rc = sc_outages_load(archive->log, &own, err);
 		if (rc == 0)
@@ -69,18 +71,18 @@ static int sync_outages(struct sc_archive *archive, bool force, uint32_t *given,
 }
 
 /* *GIVEN is the stamp of the files as they were last uploaded. While pieces wait, new rows outdate it. */
-static int sync_refused(struct sc_archive *archive, bool force, bool verify, uint32_t *given,
+static int sync_refused(struct sc_archiver *archiver, bool force, bool verify, uint32_t *given,
 			struct sc_err *err)
 {
-	const uint32_t stamp = (uint32_t)sc_side_files_stamp(archive->log);
+	const uint32_t stamp = (uint32_t)sc_side_files_stamp(archiver->archive.log);
 	uint32_t waiting;
 	int rc;
 
 	waiting = (uint32_t)XXH3_64bits_withSeed(&stamp, sizeof(stamp),
-						 sc_archive_state(archive).last_offset);
+						 sc_archive_state(&archiver->archive).last_offset);
 	if (!force && (*given == stamp || *given == waiting))
 		return 0;
-	rc = sc_archive_refused_sync(archive, verify, err);
+	rc = sc_archive_refused_sync(archiver, verify, err);
 	/* After a failure, no stamp matches. */
 	*given = rc < 0 ? ~stamp : rc == 1 ? waiting : stamp;
 	return rc < 0 ? rc : 0;
@@ -118,17 +120,18 @@ static bool may_have_hole(const struct sc_archive *archive)
 	return false;
 }
 
-int sc_archive_sides_sync(struct sc_archive *archive, bool verify, struct sc_err *err)
+int sc_archive_sides_sync(struct sc_archiver *archiver, bool verify, struct sc_err *err)
 {
+	struct sc_archive *archive = &archiver->archive;
 	/* The log may be an older copy of the owner, which has given rows up since. */
-	const bool may_lack_loss = !archive->outages_synced && may_have_hole(archive);
+	const bool may_lack_loss = !archiver->outages_synced && may_have_hole(archive);
 	char place[SC_ARCHIVE_URL_SIZE + 24];
 	uint32_t outages, refused;
 	uint64_t saved, now;
 	bool force;
 	int stored, rc;
 
-	if (archive->role != SC_ROLE_OWNER)
+	if (!sc_archive_owns(archive))
 		return 0;
 	snprintf(place, sizeof(place), "%llu %s", (unsigned long long)archive->epoch.epoch,
 		 archive->url);
@@ -136,13 +139,13 @@ int sc_archive_sides_sync(struct sc_archive *archive, bool verify, struct sc_err
 	outages = saved >> 32;
 	refused = (uint32_t)saved;
 	force = verify || stored < 0 || stored == SC_STORED_DAMAGED;
-	rc = sync_outages(archive, force || may_lack_loss, &outages, err);
+	rc = sync_outages(archiver, force || may_lack_loss, &outages, err);
 	if (rc < 0)
 		return rc;
-	archive->outages_synced = true;
+	archiver->outages_synced = true;
 	/* A log that was ever captured to, or has a former owner, may have messages there. */
 	force |= stored == SC_STORED_ABSENT && (outages || archive->epoch.epoch > 1);
-	rc = sync_refused(archive, force, verify, &refused, err);
+	rc = sync_refused(archiver, force, verify, &refused, err);
 	now = (uint64_t)outages << 32 | refused;
 	if (now != saved || (force && stored != SC_STORED_VALID))
 		sc_stored_write_numbers(archive->log, SC_SIDES_STATE, place, &now, 1);

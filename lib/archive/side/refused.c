@@ -14,7 +14,8 @@
 #define PIECE_BYTES (1U << 20)
 
 struct sync {
-	struct sc_archive *archive;
+	struct sc_archiver *archiver;
+	struct sc_archive *archive; /* the archiver's */
 	bool verify;
 	bool has_unread; /* a piece of a former owner was damaged or missing */
 	enum { ROWS_UNREAD, ROWS_INTACT, ROWS_IN_DOUBT } recovered_rows;
@@ -104,7 +105,7 @@ static int store(struct sync *s, uint64_t hash, struct sc_err *err)
 	sc_bytes_done(&archived);
 	if (rc < 0 || rc == SC_STORED_VALID)
 		return MIN(rc, 0);
-	return sc_piece_put(s->archive, hash, sc_bytes_span(&s->text), &s->original, err);
+	return sc_piece_put(s->archiver, hash, sc_bytes_span(&s->text), &s->original, err);
 }
 
 /* 1 if FILE has grown since its last old piece, which is in place: then nobody has deleted a line. */
@@ -228,7 +229,7 @@ static int upload_privately(struct sync *s, struct sc_side_file *file, struct sc
 	if (fstat(fileno(file->stream), &s->original) < 0)
 		return sc_err_sys(err, SC_E_IO, errno, SC_PIECES_TRIED);
 	rc = upload_file(s, file, err);
-	sc_pieces_restrict(s->archive, &s->now, first, &s->original);
+	sc_pieces_restrict(s->archiver, &s->now, first, &s->original);
 	return rc;
 }
 
@@ -439,7 +440,7 @@ static int verify_recovered(struct sync *s, struct sc_err *err)
 	rc = find_earlier_recoveries(s, &from, err);
 	if (rc < 0)
 		return rc;
-	intact = sc_gate_verify_recovered(s->archive->log, s->archive, from, err);
+	intact = sc_gate_verify_recovered(s->archive->log, s->archiver, from, err);
 	if (intact < 0)
 		return intact;
 	if (!intact)
@@ -553,7 +554,7 @@ static int upload(struct sync *s, bool list_is_damaged, struct sc_err *err)
 	else if (rc == 0)
 		rc = waits = keep_others(s, err);
 	if (rc >= 0 && (list_is_damaged || !are_same(&s->old, &s->now)))
-		rc = sc_pieces_write(s->archive, &s->old, &s->now, err);
+		rc = sc_pieces_write(s->archiver, &s->old, &s->now, err);
 	sc_side_files_close(&s->own);
 	return rc < 0 ? rc : waits || s->has_unread;
 }
@@ -569,10 +570,12 @@ static int adopt_restored(struct sync *s, struct sc_err *err)
 	return rc;
 }
 
-static int run(struct sc_archive *archive, uint64_t last, struct sc_span facts, bool verify,
+static int run(struct sc_archiver *archiver, uint64_t last, struct sc_span facts, bool verify,
 	       struct sc_err *err)
 {
-	struct sync s = { .archive = archive,
+	struct sc_archive *archive = &archiver->archive;
+	struct sync s = { .archiver = archiver,
+			  .archive = archive,
 			  .verify = verify,
 			  .holder = holder_of(archive),
 			  .last = last,
@@ -587,7 +590,7 @@ static int run(struct sc_archive *archive, uint64_t last, struct sc_span facts, 
 	if (rc == 0 && !sc_log_store(archive->log))
 		rc = sc_archive_restores(archive) ? adopt_restored(&s, err)
 						  : adopt_unrecovered(&s, err);
-	if (rc == 0 && archive->role != SC_ROLE_COPIER)
+	if (rc == 0 && archiver->writable)
 		rc = upload(&s, list == SC_STORED_DAMAGED, err);
 	if (rc >= 0 && list == SC_STORED_ABSENT && s.now.count)
 		announce_upload(archive);
@@ -598,15 +601,16 @@ static int run(struct sc_archive *archive, uint64_t last, struct sc_span facts, 
 	return rc;
 }
 
-int sc_archive_refused_restore(struct sc_archive *archive, uint64_t last, struct sc_span facts,
+int sc_archive_refused_restore(struct sc_archiver *archiver, uint64_t last, struct sc_span facts,
 			       struct sc_err *err)
 {
-	const int rc = run(archive, last, facts, false, err);
+	const int rc = run(archiver, last, facts, false, err);
 
 	return MIN(rc, 0);
 }
 
-int sc_archive_refused_sync(struct sc_archive *archive, bool verify, struct sc_err *err)
+int sc_archive_refused_sync(struct sc_archiver *archiver, bool verify, struct sc_err *err)
 {
-	return run(archive, sc_archive_state(archive).last_offset, SC_SPAN(""), verify, err);
+	return run(archiver, sc_archive_state(&archiver->archive).last_offset, SC_SPAN(""), verify,
+		   err);
 }

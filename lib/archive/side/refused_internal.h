@@ -30,14 +30,14 @@ int sc_pieces_read(struct sc_archive *archive, struct sc_pieces *list, struct sc
 /* Adds every stored piece to LIST, without a file or a holder. They may overlap, and are in no order. */
 int sc_pieces_find(struct sc_archive *archive, struct sc_pieces *list, struct sc_err *err);
 /* Replaces the list, and then deletes the objects that only OLD names. */
-int sc_pieces_write(struct sc_archive *archive, const struct sc_pieces *old, const struct sc_pieces *list,
+int sc_pieces_write(struct sc_archiver *archiver, const struct sc_pieces *old, const struct sc_pieces *list,
 		    struct sc_err *err);
 /* Returns an enum sc_stored, or an error. Unless it is valid, that is warned of, and TEXT has what is left. */
 int sc_piece_get(struct sc_archive *archive, uint64_t hash, struct sc_bytes *text, struct sc_err *err);
-int sc_piece_put(struct sc_archive *archive, uint64_t hash, struct sc_span text, const struct stat *original,
+int sc_piece_put(struct sc_archiver *archiver, uint64_t hash, struct sc_span text, const struct stat *original,
 		 struct sc_err *err);
 /* Makes the pieces of LIST from index FIRST on no more readable than ORIGINAL. */
-void sc_pieces_restrict(struct sc_archive *archive, const struct sc_pieces *list, size_t first,
+void sc_pieces_restrict(struct sc_archiver *archiver, const struct sc_pieces *list, size_t first,
 			const struct stat *original);
 
 /* refused_plan.c. FIRST is the index in LIST of a file's first piece. */

@@ -119,20 +119,21 @@ int sc_pieces_find(struct sc_archive *archive, struct sc_pieces *list, struct sc
 }
 
 /* No list names the object, so a failure only wastes space. */
-static void delete_piece(struct sc_archive *archive, uint64_t hash)
+static void delete_piece(struct sc_archiver *archiver, uint64_t hash)
 {
+	struct sc_archive *archive = &archiver->archive;
 	char key[SC_ARCHIVE_KEY];
 	struct sc_err why;
 
-	if (sc_store_delete(sc_archive_writable(archive), key_of(archive, hash, key), &why) < 0)
+	if (sc_store_delete(sc_archive_writable(archiver), key_of(archive, hash, key), &why) < 0)
 		archive->warn(&why);
 }
 
-int sc_pieces_write(struct sc_archive *archive, const struct sc_pieces *old,
+int sc_pieces_write(struct sc_archiver *archiver, const struct sc_pieces *old,
 		    const struct sc_pieces *list, struct sc_err *err)
 {
 	struct sc_bytes text = { .max = SC_ARCHIVE_JSON_MAX };
-	struct sc_jsonw w = sc_meta_begin(&text, FORMAT, archive->stream_id);
+	struct sc_jsonw w = sc_meta_begin(&text, FORMAT, archiver->archive.stream_id);
 	uint64_t n[FIELDS];
 	int rc;
 
@@ -145,11 +146,11 @@ int sc_pieces_write(struct sc_archive *archive, const struct sc_pieces *old,
 	sc_jsonw_end(&w);
 	sc_meta_put_checksum(&w, &text);
 	rc = sc_jsonw_finish_line(&w) < 0 ? sc_err_nomem(err, SC_PIECES_TRIED)
-					  : sc_archive_put(archive, LIST, &text, err);
+					  : sc_archive_put(archiver, LIST, &text, err);
 	sc_bytes_done(&text);
 	for (size_t i = 0; rc == 0 && i < old->count; i++)
 		if (!sc_pieces_have(list, old->items[i].hash))
-			delete_piece(archive, old->items[i].hash);
+			delete_piece(archiver, old->items[i].hash);
 	return rc;
 }
 
@@ -174,21 +175,21 @@ int sc_piece_get(struct sc_archive *archive, uint64_t hash, struct sc_bytes *tex
 	return rc ? SC_STORED_DAMAGED : SC_STORED_ABSENT;
 }
 
-int sc_piece_put(struct sc_archive *archive, uint64_t hash, struct sc_span text,
+int sc_piece_put(struct sc_archiver *archiver, uint64_t hash, struct sc_span text,
 		 const struct stat *original, struct sc_err *err)
 {
 	char key[SC_ARCHIVE_KEY];
 
-	return sc_store_put_private(sc_archive_writable(archive), key_of(archive, hash, key), text,
-				    original, err);
+	return sc_store_put_private(sc_archive_writable(archiver),
+				    key_of(&archiver->archive, hash, key), text, original, err);
 }
 
-void sc_pieces_restrict(struct sc_archive *archive, const struct sc_pieces *list, size_t first,
+void sc_pieces_restrict(struct sc_archiver *archiver, const struct sc_pieces *list, size_t first,
 			const struct stat *original)
 {
 	char key[SC_ARCHIVE_KEY];
 
 	for (size_t i = first; i < list->count; i++)
-		sc_store_restrict(sc_archive_writable(archive),
-				  key_of(archive, list->items[i].hash, key), original);
+		sc_store_restrict(sc_archive_writable(archiver),
+				  key_of(&archiver->archive, list->items[i].hash, key), original);
 }

@@ -94,8 +94,9 @@ static int open_remote(struct sc_upkeep *u, struct sc_err *err)
 	struct sc_upkeep_side *side = &u->remote;
 	struct sc_archive_host host;
 	int rc = sc_archive_open_owned(u->log, u->job->store, SC_ARCHIVE_DRY | SC_ARCHIVE_UNCHECKED,
-				       &side->archive, err);
+				       &side->archiver, err);
 
+	side->archive = sc_archive_of(side->archiver);
 	if (rc < 0 || !side->archive)
 		return rc;
 	host = sc_archive_host(side->archive);
@@ -165,7 +166,7 @@ static int drop(struct sc_upkeep *u, struct sc_err *err)
 	int remote = open_remote(u, &remote_err), rc;
 
 	if (remote == 0 && u->remote.archive)
-		remote = sc_archive_put_table_settings(u->remote.archive, NULL, &remote_err);
+		remote = sc_archive_put_table_settings(u->remote.archiver, NULL, &remote_err);
 	rc = drop_local(u, err);
 	if (rc == 0 && remote < 0) {
 		*err = remote_err;
@@ -249,7 +250,7 @@ static int configure_remote(struct sc_upkeep *u, struct sc_err *err)
 		return 0;
 	}
 	if (rc >= 0)
-		rc = sc_archive_put_table_settings(side->archive, ours, err);
+		rc = sc_archive_put_table_settings(side->archiver, ours, err);
 	if (rc == 0 && damage.code)
 		sc_upkeep_repaired(side, &damage, 0, 0);
 	return rc;
@@ -512,7 +513,7 @@ static int attempt(struct sc_history *history, const struct sc_upkeep_job *job,
 	close_table(&u.remote);
 	close_table(&u.local);
 	sc_columns_free(u.columns);
-	sc_archive_close(u.remote.archive);
+	sc_archiver_close(u.remote.archiver);
 	sc_store_close(u.local.store);
 	free(u.remote.segments);
 	free(u.local.segments);

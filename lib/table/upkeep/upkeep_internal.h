@@ -21,6 +21,7 @@
 
 /* The local table or the archive's, and the segments that it mirrors. */
 struct sc_upkeep_side {
+	struct sc_archiver *archiver; /* the handle that has the next member */
 	struct sc_archive *archive; /* NULL: the local one */
 	struct sc_store *store;
 	struct sc_iceberg_options options;

@@ -57,13 +57,13 @@ static struct sc_archive_seizure seizure; /* how, and what came of it the last t
 struct archiver {
 	struct sc_log *log;
 	struct sc_seal *seal;
-	struct sc_archive *archive;
+	struct sc_archiver *archive;
 };
 enum archiver_kind { OWNS, SEIZES, LOOKS /* changes nothing */ };
 
 static inline void archiver_close(struct archiver *a)
 {
-	sc_archive_close(a->archive);
+	sc_archiver_close(a->archive);
 	sc_seal_close(a->seal);
 	sc_log_close(a->log);
 }

@@ -203,7 +203,7 @@ TEST(one_log_writes)
 {
 	char other[400], path[500];
 	struct sc_log *log = NULL;
-	struct sc_archive *archive = NULL;
+	struct sc_archiver *archiver = NULL;
 
 	begin_sealed(300);
 	snprintf(other, sizeof(other), "%s/copy", log_dir);
@@ -216,12 +216,12 @@ TEST(one_log_writes)
 	CHECK(strstr(err.reason, "another copy"));
 	/* it takes over, and the first one is refused, whatever it has open */
 	CHECK_OK(sc_log_open(path, SC_LOG_APPEND, &log, &err), &err);
-	CHECK_INT(sc_archive_open_log(log, archive_url, NULL, false, &archive, &err), SC_E_NOAUTH);
+	CHECK_INT(sc_archive_open_log(log, archive_url, NULL, false, &archiver, &err), SC_E_NOAUTH);
 	unlink(shelved("epoch.json"));
 	unlink(shelved("list.json"));
-	CHECK_OK(sc_archive_open_log(log, archive_url, NULL, false, &archive, &err), &err);
-	CHECK_OK(sc_archive_take_over(archive, &err), &err);
-	sc_archive_close(archive);
+	CHECK_OK(sc_archive_open_log(log, archive_url, NULL, false, &archiver, &err), &err);
+	CHECK_OK(sc_archive_take_over(archiver, &err), &err);
+	sc_archiver_close(archiver);
 	sc_log_close(log);
 	grow_sealed(301, 400);
 	CHECK_INT(push_at(log_path, NULL, false, NULL), SC_E_NOAUTH);

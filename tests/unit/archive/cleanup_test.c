@@ -39,18 +39,18 @@ TEST(deletion_starts_above_the_object_limit)
 	grow_archived(1, 10, 10, 2048);
 	grow_archived(11, 20, 10, 2048);
 	CHECK_OK(archiver_open(log_path, OWNS, &a), &err);
-	oldest = a.archive->items[0];
+	oldest = sc_archive_of(a.archive)->items[0];
 	ops.list = list_too_many;
 	ops.drop = delete_and_stop;
-	a.archive->store->ops = &ops;
+	sc_archive_of(a.archive)->store->ops = &ops;
 
-	sc_archive_key(a.archive, &oldest, listed_key);
+	sc_archive_key(sc_archive_of(a.archive), &oldest, listed_key);
 	CHECK_INT(sc_archive_keep(a.archive, &keep, &options, &err), SC_E_TIMEOUT);
 	CHECK_INT(objects("sealed"), 1);
 
 	oldest.piece = true;
-	sc_archive_key(a.archive, &oldest, listed_key);
-	a.archive->strays = true;
+	sc_archive_key(sc_archive_of(a.archive), &oldest, listed_key);
+	sc_archive_of(a.archive)->strays = true;
 	CHECK_INT(sc_archive_unship(a.archive, &err), SC_E_TIMEOUT);
 	archiver_close(&a);
 	log_done();

@@ -50,7 +50,7 @@ TEST(an_object_with_other_rows_is_no_copy)
 	CHECK_INT(rename(seal_row(twin, 2), archived), 0);
 
 	removal.log = a.log;
-	removal.archive = a.archive;
+	removal.archiver = a.archive;
 	CHECK_INT(sc_gate_remove(&removal, &next, &err), SC_E_DATA);
 	CHECK_INT(err.cause, SC_CAUSE_DIVERGED);
 	CHECK_INT(next, 1);

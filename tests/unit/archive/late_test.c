@@ -383,6 +383,7 @@ TEST(late_and_given_up)
 	struct sc_archive_options options = { .arg = NULL };
 	struct sc_keep keep = { .count = 1 };
 	struct sc_restore_report report;
+	struct sc_archiver *archiver = NULL;
 	struct sc_archive *archive = NULL;
 	struct sc_seal *seal = NULL;
 	struct sc_log *log = NULL;
@@ -404,9 +405,9 @@ TEST(late_and_given_up)
 	CHECK_INT(archive_now().late, 1);
 	CHECK_OK(sc_log_open(fresh, SC_LOG_APPEND, &log, &err), &err);
 	CHECK_OK(sc_seal_open(log, false, &seal, &err), &err);
-	CHECK_OK(sc_archive_open_log(log, archive_url, NULL, false, &archive, &err), &err);
-	CHECK_OK(sc_archive_keep(archive, &keep, &options, &err), &err);
-	sc_archive_close(archive);
+	CHECK_OK(sc_archive_open_log(log, archive_url, NULL, false, &archiver, &err), &err);
+	CHECK_OK(sc_archive_keep(archiver, &keep, &options, &err), &err);
+	sc_archiver_close(archiver);
 	sc_seal_close(seal);
 	sc_log_close(log);
 	CHECK(access(shelved(name), F_OK) < 0);

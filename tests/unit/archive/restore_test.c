@@ -304,7 +304,7 @@ TEST(late_writes_are_refused)
 	struct sc_restore_report report;
 	struct sc_log *log;
 	struct sc_seal *seal = NULL;
-	struct sc_archive *archive = NULL;
+	struct sc_archiver *archiver = NULL;
 	struct sc_archive_epoch old;
 	struct sc_sealed segment;
 	struct sc_keep keep = { .count = 1 };
@@ -313,23 +313,24 @@ TEST(late_writes_are_refused)
 	make(600, 700);
 	log = open_log(SC_LOG_APPEND);
 	CHECK_OK(sc_seal_open(log, false, &seal, &err), &err);
-	CHECK_OK(sc_archive_open_log(log, archive_url, NULL, false, &archive, &err), &err);
-	old = archive->epoch;
+	CHECK_OK(sc_archive_open_log(log, archive_url, NULL, false, &archiver, &err), &err);
+	old = sc_archive_of(archiver)->epoch;
 	CHECK_OK(sc_log_segments(log, note_segment, &segment, &err), &err);
-	CHECK(sc_archive_holds(archive, &segment));
+	CHECK(sc_archive_holds(sc_archive_of(archiver), &segment));
 	CHECK_OK(restore(fresh, &report), &err);
-	CHECK_INT(sc_archive_keep(archive, &keep, &o, &err), SC_E_NOAUTH);
+	CHECK_INT(sc_archive_keep(archiver, &keep, &o, &err), SC_E_NOAUTH);
 	/* as if it had asked just before */
 	old.floor = 400;
-	archive->role = SC_ROLE_OWNER;
-	CHECK_INT(sc_archive_write_epoch(archive, &old, &err), SC_E_BUSY);
-	archive->listed_anew = true;
-	CHECK_INT(sc_archive_publish(archive, &err), SC_E_NOAUTH);
-	CHECK_INT(sc_archive_ship(archive, &o, &err), 0); /* nothing new */
+	sc_archive_of(archiver)->role = SC_ROLE_OWNER;
+	CHECK_INT(sc_archive_write_epoch(archiver, &old, &err), SC_E_BUSY);
+	sc_archive_of(archiver)->listed_anew = true;
+	CHECK_INT(sc_archive_publish(archiver, &err), SC_E_NOAUTH);
+	CHECK_INT(sc_archive_ship(archiver, &o, &err), 0); /* nothing new */
 	CHECK_OK(append_n(log, 701, 1, NULL), &err);
-	CHECK_INT(sc_archive_ship(archive, &o, &err), SC_E_NOAUTH);
-	CHECK(!sc_archive_holds(archive, &segment)); /* nothing may go from here any more */
-	sc_archive_close(archive);
+	CHECK_INT(sc_archive_ship(archiver, &o, &err), SC_E_NOAUTH);
+	CHECK(!sc_archive_holds(sc_archive_of(archiver),
+				&segment)); /* nothing may go from here any more */
+	sc_archiver_close(archiver);
 	sc_seal_close(seal);
 	sc_log_close(log);
 	CHECK_INT(archive_now().first_offset, 1);

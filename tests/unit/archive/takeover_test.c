@@ -204,7 +204,7 @@ TEST(a_log_that_grows_fast)
 {
 	struct sc_log *log = NULL;
 	struct sc_seal *seal = NULL;
-	struct sc_archive *archive = NULL;
+	struct sc_archiver *archiver = NULL;
 	struct sc_archive_seizure s = { .dry = true };
 
 	CHECK_INT(sc_archive_jump(1000, 1000, 0, 1 << 30, 0), JUMP);
@@ -216,10 +216,10 @@ TEST(a_log_that_grows_fast)
 	CHECK_OK(sc_log_open(other, SC_LOG_APPEND, &log, &err), &err);
 	CHECK_OK(sc_seal_open(log, false, &seal, &err), &err);
 	s.now_us = sc_wall_us() + 1000000ll * 1000000; /* 200 rows a second, at the least */
-	CHECK_OK(sc_archive_seize(log, archive_url, NULL, &s, &archive, &err), &err);
+	CHECK_OK(sc_archive_seize(log, archive_url, NULL, &s, &archiver, &err), &err);
 	CHECK(s.next > 501 + 20 * JUMP);
 	CHECK_INT(s.first, 501);
-	sc_archive_close(archive);
+	sc_archiver_close(archiver);
 	sc_seal_close(seal);
 	sc_log_close(log);
 	log_done();
@@ -229,24 +229,24 @@ TEST(a_log_that_grows_fast)
 TEST(a_dry_run)
 {
 	struct sc_archive_seizure s = { .dry = true };
-	struct sc_archive *archive = NULL;
+	struct sc_archiver *archiver = NULL;
 	struct sc_log *log = NULL;
 
 	copy();
 	CHECK_OK(sc_log_open(other, SC_LOG_READ, &log, &err), &err);
-	CHECK_OK(sc_archive_seize(log, archive_url, NULL, &s, &archive, &err), &err);
+	CHECK_OK(sc_archive_seize(log, archive_url, NULL, &s, &archiver, &err), &err);
 	CHECK_INT(s.first, 501);
 	CHECK_INT(s.next, 501 + JUMP);
 	CHECK_INT(s.epoch, 3);
 	CHECK(s.host[0]);
-	sc_archive_close(archive);
+	sc_archiver_close(archiver);
 	sc_log_close(log);
 	CHECK_INT(archive_now().epoch, 1);
 	CHECK_INT(state_of(other).next_offset, 501);
 	CHECK_OK(grow(log_path, 501, 510, 10), &err);
 	CHECK_OK(work_on(log_path, &ship_only), &err);
 	CHECK_OK(sc_log_open(other, SC_LOG_READ, &log, &err), &err);
-	CHECK_INT(sc_archive_seize(log, archive_url, NULL, &s, &archive, &err), SC_E_REFUSED);
+	CHECK_INT(sc_archive_seize(log, archive_url, NULL, &s, &archiver, &err), SC_E_REFUSED);
 	sc_log_close(log);
 	log_done();
 }
@@ -255,7 +255,7 @@ TEST(a_dry_run)
 TEST(it_is_refused)
 {
 	struct sc_archive_epoch epoch;
-	struct sc_archive *archive = NULL;
+	struct archiver owner;
 	uint64_t offsets[2] = { SC_NEXT_MAX - JUMP, SC_NEXT_MAX - JUMP + 1 };
 	uint32_t lens[2] = { 1, 1 };
 	struct sc_log_rows rows = {
@@ -290,14 +290,13 @@ TEST(it_is_refused)
 	log_done();
 	/* so many marks */
 	copy();
-	CHECK_OK(sc_archive_open(log_url, NULL, &archive, &err), &err);
-	epoch = archive->epoch;
+	CHECK_OK(archiver_open(log_path, OWNS, &owner), &err);
+	epoch = sc_archive_of(owner.archive)->epoch;
 	epoch.epoch = 400;
 	for (size_t i = 0; i < SC_ARCHIVE_BURNS_MAX; i++)
 		epoch.burns[epoch.burn_count++] = (struct sc_archive_burn){ i + 2, 499, 499, 499 };
-	archive->role = SC_ROLE_OWNER;
-	CHECK_OK(sc_archive_write_epoch(archive, &epoch, &err), &err);
-	sc_archive_close(archive);
+	CHECK_OK(sc_archive_write_epoch(owner.archive, &epoch, &err), &err);
+	archiver_close(&owner);
 	CHECK_INT(work_on(other, &(struct work){ .seize = true }), SC_E_REFUSED);
 	CHECK(strstr(err.fields, "too_often"));
 	CHECK_INT(archive_now().epoch, 400);
@@ -411,7 +410,7 @@ TEST(segments_that_overlap)
 {
 	struct sc_seal_options o = { .force = true, .target = 8192 };
 	struct sc_archive_options options = { .arg = NULL };
-	struct sc_archive *archive = NULL;
+	struct sc_archiver *archiver = NULL;
 	struct sc_seal *seal = NULL;
 	struct sc_log *log = NULL;
 	size_t count;
@@ -428,9 +427,9 @@ TEST(segments_that_overlap)
 	CHECK_OK(sc_log_open(other, SC_LOG_APPEND, &log, &err), &err);
 	CHECK_OK(sc_seal_open(log, false, &seal, &err), &err);
 	CHECK_OK(sc_seal_run(seal, &o, &err), &err);
-	CHECK_OK(sc_archive_seize(log, archive_url, NULL, &seizure, &archive, &err), &err);
-	CHECK_OK(sc_archive_push(archive, &options, &err), &err);
-	sc_archive_close(archive);
+	CHECK_OK(sc_archive_seize(log, archive_url, NULL, &seizure, &archiver, &err), &err);
+	CHECK_OK(sc_archive_push(archiver, &options, &err), &err);
+	sc_archiver_close(archiver);
 	sc_seal_close(seal);
 	sc_log_close(log);
 	CHECK(objects("sealed") > count + 1);

@@ -88,7 +88,7 @@ static inline void upkeep(bool archive_too, bool log_gives, uint64_t archive_kee
 		CHECK_OK(sc_archive_push(a.archive, &o, &err), &err);
 		if (archive_keeps)
 			CHECK_OK(sc_archive_keep(a.archive, &keep, &o, &err), &err);
-		state = sc_archive_state(a.archive);
+		state = sc_archive_state(sc_archive_of(a.archive));
 		held_row = state.next_offset;
 		shelf_row = state.first_offset;
 	}

@@ -53,13 +53,13 @@ static void ship(void)
 {
 	struct sc_archive_options options = { .arg = NULL };
 	struct sc_log *log = open_log(SC_LOG_APPEND);
-	struct sc_archive *archive = NULL;
+	struct sc_archiver *archiver = NULL;
 	struct sc_seal *s = NULL;
 
 	CHECK_OK(sc_seal_open(log, false, &s, &err), &err);
-	CHECK_OK(sc_archive_open_log(log, folder_url, NULL, false, &archive, &err), &err);
-	CHECK_OK(sc_archive_ship(archive, &options, &err), &err);
-	sc_archive_close(archive);
+	CHECK_OK(sc_archive_open_log(log, folder_url, NULL, false, &archiver, &err), &err);
+	CHECK_OK(sc_archive_ship(archiver, &options, &err), &err);
+	sc_archiver_close(archiver);
 	sc_seal_close(s);
 	sc_log_close(log);
 }
@@ -70,16 +70,16 @@ static void run_seal(bool seal, bool push, uint64_t before)
 	struct sc_seal_options o = { .force = true, .target = 4096 };
 	struct sc_archive_options options = { .arg = NULL };
 	struct sc_log *log = open_log(SC_LOG_APPEND);
-	struct sc_archive *archive = NULL;
+	struct sc_archiver *archiver = NULL;
 	struct sc_seal *s = NULL;
 
 	CHECK_OK(sc_seal_open(log, false, &s, &err), &err);
 	if (seal)
 		CHECK_OK(sc_seal_run(s, &o, &err), &err);
 	if (push) {
-		CHECK_OK(sc_archive_open_log(log, folder_url, NULL, false, &archive, &err), &err);
-		CHECK_OK(sc_archive_push(archive, &options, &err), &err);
-		sc_archive_close(archive);
+		CHECK_OK(sc_archive_open_log(log, folder_url, NULL, false, &archiver, &err), &err);
+		CHECK_OK(sc_archive_push(archiver, &options, &err), &err);
+		sc_archiver_close(archiver);
 	}
 	if (before)
 		CHECK_OK(sc_seal_remove(s, before, &o, &err), &err);
