@@ -1,6 +1,6 @@
 # Two machines at one archive on S3 servers of other people: the first one is held before each of its requests in turn (faultproxy.py),
 # and the second one does all of its work meanwhile. One has the archive in the end, the other one is told so, and every row that was
-# there is there once. The same in a folder, and with both held: unit/archive/archive_race_test.
+# there is there once. The same in a folder, and with both held: unit/archive/owner/archive_race_test.
 # run: limit 400
 
 load ../lib/common

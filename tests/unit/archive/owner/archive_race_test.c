@@ -13,7 +13,7 @@
 #include <sys/syscall.h>
 #include <sys/wait.h>
 
-#include "archive_help.h"
+#include "../archive_help.h"
 
 #include "archive/archive_internal.h"
 

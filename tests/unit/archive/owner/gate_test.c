@@ -2,7 +2,7 @@
  * gate_test: the gate itself refuses an intact object that has other rows than the log. The object is
  * replaced after the archive was opened, because opening compares the two as well.
  */
-#include "archive_help.h"
+#include "../archive_help.h"
 
 #include "archive/owner/gate.h"
 

@@ -1,5 +1,5 @@
 /* Clean-up frees space, so a very long listing must not block it. */
-#include "archive_help.h"
+#include "../archive_help.h"
 
 #include "archive/archive_internal.h"
 #include "archive/owner/owner_internal.h"

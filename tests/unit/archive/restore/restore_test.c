@@ -8,8 +8,8 @@
  */
 // run: limit 400
 #include "archive/owner/owner_internal.h"
-#include "archive_help.h"
-#include "../log/die.h"
+#include "../archive_help.h"
+#include "../../log/die.h"
 
 #include "archive/archive_internal.h"
 

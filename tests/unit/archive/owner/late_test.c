@@ -7,7 +7,7 @@
  * segments; they are real ones, of a log with the same id that went another way.
  */
 // run: limit 400
-#include "archive_help.h"
+#include "../archive_help.h"
 
 #include "archive/archive_internal.h"
 

@@ -7,8 +7,8 @@
 // run: limit 400
 #include <sys/mman.h>
 
-#include "archive_help.h"
-#include "../log/die.h"
+#include "../archive_help.h"
+#include "../../log/die.h"
 
 #include "base/clock.h"
 
