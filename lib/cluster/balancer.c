@@ -121,7 +121,7 @@ static enum sc_balance_state assess(struct sc_balancer *b, unsigned shard,
 	if (s->losses != w->losses && s->open_failed && b->roster.live > 1)
 		w->claim_after_ms = now_ms + 2 * reaction_ms(b);
 	w->losses = s->losses;
-	if (s->claiming || s->leaving || (s->record.holder[0] && !expired))
+	if (s->claiming || s->leaving || (s->record.holder[0] && !expired && !s->abandoned))
 		w->free_since_ms = 0;
 	else if (!w->free_since_ms)
 		w->free_since_ms = now_ms;
@@ -161,6 +161,8 @@ static bool rebalance(struct sc_balancer *b)
 		struct sc_tenure_status s;
 
 		sc_tenure_status(b->o.tenures[i], &s);
+		if (s.abandoned)
+			sc_roster_dismiss(&b->roster, s.record.url, s.record.ttl_ms);
 		b->plan[i].state = assess(b, i, &s, now_ms);
 		quiet &= !s.claiming || s.role == SC_TENURE_OWNER;
 		newly_free |= b->plan[i].state == SC_BALANCE_FREE &&

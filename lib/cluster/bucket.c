@@ -28,7 +28,12 @@ int sc_bucket_open(struct sc_bucket *b, const char *url, const char *kind, bool 
 	};
 	int rc = sc_bucket_check(url, err);
 
-	*b = (struct sc_bucket){ .url = url, .descriptor = { .kind = kind, .shards = 1 } };
+	*b = (struct sc_bucket){
+		.url = url,
+		.descriptor = { .kind = kind, .shards = 1 },
+		.stop = stop,
+		.stop_arg = stop_arg,
+	};
 	if (rc < 0)
 		return rc;
 	rc = sc_store_open(url, &settings, &b->store, err);

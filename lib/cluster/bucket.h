@@ -13,6 +13,8 @@ struct sc_bucket {
 	const char *url; /* borrowed */
 	struct sc_store *store;
 	struct sc_descriptor descriptor; /* the caller reads or creates it */
+	bool (*stop)(void *arg);         /* as given to open */
+	void *stop_arg;
 };
 
 /* Checks the URL's scheme and loads SlateDB. */

@@ -40,6 +40,12 @@ void sc_lease_init(struct sc_lease *lease, struct sc_store *store, unsigned shar
 	lease->own.identifies = true;
 }
 
+void sc_lease_set_holder(struct sc_lease *lease, const struct sc_holder *holder)
+{
+	lease->holder = holder;
+	memcpy(lease->own.holder, holder->name, sizeof(lease->own.holder));
+}
+
 bool sc_lease_is_own(const struct sc_lease *lease)
 {
 	return strcmp(lease->current.holder, lease->own.holder) == 0;
@@ -88,6 +94,9 @@ static void observe(struct sc_lease *lease, const struct sc_lease_record *record
 	snprintf(lease->etag, sizeof(lease->etag), "%s", etag);
 	lease->current = *record;
 	lease->in_doubt = false;
+	/* A deleted lease may have had a later holder than the one that was last seen. */
+	lease->abandoned = lease->holder && strcmp(etag, SC_STORE_ABSENT) != 0 &&
+			   sc_holder_outlived(lease->holder, record->holder);
 	if (!sc_lease_is_own(lease))
 		lease->valid_until_ms = 0;
 }
@@ -187,7 +196,9 @@ static int write_record(struct sc_lease *lease, bool hold, struct sc_err *err)
 
 static int64_t claimable_ms(const struct sc_lease *lease)
 {
-	return lease->current.holder[0] ? lease->changed_ms + lease->current.ttl_ms : 0;
+	bool is_free = !lease->current.holder[0] || lease->abandoned;
+
+	return is_free ? 0 : lease->changed_ms + lease->current.ttl_ms;
 }
 
 static int exchange(struct sc_lease *lease, bool wanted, struct sc_err *err)

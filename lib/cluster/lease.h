@@ -5,12 +5,13 @@
  * The holder rewrites the object every TTL/5 and may serve until 0.8 TTL after it sent the last
  * write that succeeded. Others claim the lease when it is released, or when they have seen it
  * unchanged for the holder's TTL. Clocks are never compared; their rates must agree within 20%.
+ * The lease of a holder that is provably dead (cluster/holder.h) can be claimed at once.
  *
  * Some servers accept a conditional write to a deleted object, so each write first checks that the
  * store still exists. A handle that has seen the lease go back to an older version, as in a restore
  * from a backup, fails from then on.
  *
- * Owns      nothing; the store and the descriptor are borrowed.
+ * Owns      nothing; the store, the descriptor and the holder are borrowed.
  * Errors    those of cluster/descriptor.h; SC_E_DATA for an object that is not a lease.
  * Safety    one thread. It does no waiting of its own: the caller schedules the steps.
  */
@@ -18,6 +19,7 @@
 #define SC_CLUSTER_LEASE_H
 
 #include "cluster/descriptor.h"
+#include "cluster/holder.h"
 
 #define SC_LEASE_URL_SIZE 512
 #define SC_LEASE_TTL_MAX_MS 3600000
@@ -38,9 +40,11 @@ struct sc_lease {
 	int64_t valid_until_ms;         /* 0: not held */
 	int64_t next_step_ms;
 	bool rolled_back, store_gone;
+	bool abandoned; /* the holder of `current` is dead */
 
 	const struct sc_descriptor *descriptor; /* set after init; NULL: the store is not checked */
 	int64_t (*clock_ms)(void);              /* sc_lease_clock_ms, unless a test replaces it */
+	const struct sc_holder *holder;
 	struct sc_store *store;
 	char key[32];
 	struct sc_lease_record own;
@@ -58,6 +62,8 @@ int sc_lease_open_store(const char *url, int64_t ttl_ms, struct sc_store **ret_s
 
 void sc_lease_init(struct sc_lease *lease, struct sc_store *store, unsigned shard, const char *url,
 		   int64_t ttl_ms);
+/* Before the first step. A holder has at most one handle for each lease. */
+void sc_lease_set_holder(struct sc_lease *lease, const struct sc_holder *holder);
 /* If WANTED, renews the lease or claims it if possible. Otherwise releases it or only reads it; the
  * caller must have stopped serving. Losing to another node is not an error. */
 int sc_lease_step(struct sc_lease *lease, bool wanted, struct sc_err *err);

@@ -26,6 +26,13 @@ struct listing {
 	size_t count, cap;
 };
 
+/* A listing shows the TTL, and a restarted node replaces its own object. */
+static void format_key(const char *url, int64_t ttl_ms, char ret_key[SC_ROSTER_KEY_SIZE])
+{
+	snprintf(ret_key, SC_ROSTER_KEY_SIZE, NODES "%" PRId64 "-%016" PRIx64, ttl_ms,
+		 (uint64_t)XXH64(url, strlen(url), 0));
+}
+
 int sc_roster_init(struct sc_roster *roster, struct sc_store *store, unsigned shards,
 		   const char *url, int64_t ttl_ms, struct sc_err *err)
 {
@@ -38,9 +45,7 @@ int sc_roster_init(struct sc_roster *roster, struct sc_store *store, unsigned sh
 		.ttl_ms = ttl_ms,
 		.shards = shards,
 	};
-	/* A listing shows the TTL, and a restarted node replaces its own object. */
-	snprintf(roster->key, sizeof(roster->key), NODES "%" PRId64 "-%016" PRIx64, ttl_ms,
-		 (uint64_t)XXH64(url, strlen(url), 0));
+	format_key(url, ttl_ms, roster->key);
 	return roster->leases ? 0 : sc_err_nomem(err, "cannot open the store");
 }
 
@@ -174,4 +179,14 @@ int sc_roster_list(struct sc_roster *roster, struct sc_err *err)
 	}
 	free(l.leases);
 	return rc < 0 ? rc : 0;
+}
+
+void sc_roster_dismiss(struct sc_roster *roster, const char *url, int64_t ttl_ms)
+{
+	char key[SC_ROSTER_KEY_SIZE];
+
+	format_key(url, ttl_ms, key);
+	for (size_t i = 0; i < roster->member_count; i++)
+		if (strcmp(roster->members[i].key, key) == 0)
+			roster->members[i].version.since_ms = roster->listed_ms - ttl_ms;
 }

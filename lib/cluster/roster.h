@@ -46,5 +46,7 @@ int sc_roster_announce(struct sc_roster *roster, struct sc_err *err);
 int sc_roster_withdraw(struct sc_roster *roster, struct sc_err *err);
 /* Also deletes the presence object of a node that has been silent for its TTL. */
 int sc_roster_list(struct sc_roster *roster, struct sc_err *err);
+/* From the next listing, that node counts as dead unless it has announced itself again. */
+void sc_roster_dismiss(struct sc_roster *roster, const char *url, int64_t ttl_ms);
 
 #endif

@@ -31,7 +31,7 @@ struct sc_tenure {
 	size_t references;
 	bool in_term, lending, lost;
 	bool refresh, draining, finished;
-	bool open_failed, step_failed, store_gone;
+	bool open_failed, step_failed, store_gone, abandoned;
 	atomic_bool rolled_back;
 	bool opened;   /* in any term */
 	bool claiming; /* if directed */
@@ -107,7 +107,8 @@ static void step_lease(struct sc_tenure *t, bool wanted)
 	rc = sc_lease_step(lease, wanted, &err);
 	if (rc < 0 && settled)
 		t->o.warn(t->o.arg, &err);
-	if (t->o.observed && !sc_lease_is_own(lease) && lease->current.holder[0])
+	if (t->o.observed && !sc_lease_is_own(lease) && lease->current.holder[0] &&
+	    !lease->abandoned)
 		t->o.observed(t->o.arg, &before, &lease->current);
 	pthread_mutex_lock(&t->lock);
 
@@ -120,6 +121,7 @@ static void step_lease(struct sc_tenure *t, bool wanted)
 	t->step_failed = rc < 0;
 	t->rolled_back = lease->rolled_back;
 	t->store_gone = lease->store_gone;
+	t->abandoned = lease->abandoned;
 	if (rc < 0)
 		t->lease_errors++;
 	else
@@ -321,6 +323,7 @@ int sc_tenure_open(const struct sc_tenure_options *options, struct sc_tenure **r
 	}
 	t->o = *options;
 	sc_lease_init(&t->lease, store, options->shard, options->url, options->ttl_ms);
+	sc_lease_set_holder(&t->lease, options->holder);
 	t->lease.descriptor = options->descriptor;
 	pthread_mutex_init(&t->lock, NULL);
 	pthread_cond_init(&t->changed, NULL);
@@ -447,6 +450,7 @@ void sc_tenure_status(struct sc_tenure *t, struct sc_tenure_status *ret_status)
 	s.step_failed = t->step_failed;
 	s.rolled_back = t->rolled_back;
 	s.store_gone = t->store_gone;
+	s.abandoned = t->abandoned;
 	s.leaving = t->in_term && (t->lost || is_leaving(t));
 	s.claiming = t->claiming && !s.leaving && !t->draining;
 	s.resting = is_resting(t);

@@ -22,6 +22,7 @@ struct sc_tenure_options {
 	const char *store;
 	const struct sc_descriptor *descriptor; /* of that store */
 	unsigned shard;
+	const struct sc_holder *holder;
 	const char *url; /* what the lease says about its holder */
 	int64_t ttl_ms;
 	bool directed; /* by sc_tenure_claim and sc_tenure_yield */
@@ -31,7 +32,7 @@ struct sc_tenure_options {
 	int (*check)(void *arg, bool draining, struct sc_err *err); /* often; an error ends the term */
 	void (*end)(void *arg, bool failed); /* makes the holders of references return them */
 	void (*close)(void *arg);            /* after the last reference */
-	/* In the lease's thread, after each read that names another holder. May be NULL. */
+	/* In the lease's thread, after each read that names another live holder. May be NULL. */
 	void (*observed)(void *arg, const struct sc_lease_record *before,
 			 const struct sc_lease_record *now);
 	void (*warn)(void *arg, const struct sc_err *err); /* in either thread */
@@ -51,7 +52,7 @@ struct sc_tenure_status {
 	bool unreachable; /* not the owner, and no lease request has succeeded for 0.8 TTL */
 	bool open_failed; /* the last open did, although the lease was held */
 	bool step_failed; /* the last lease request did */
-	bool rolled_back, store_gone; /* see cluster/lease.h */
+	bool rolled_back, store_gone, abandoned; /* see cluster/lease.h */
 	/* If directed: a claim or its term is under way; a term is ending; a claim would be ignored. */
 	bool claiming, leaving, resting;
 	uint64_t claims, losses, lease_errors;

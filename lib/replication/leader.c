@@ -288,6 +288,7 @@ int sc_leader_open(struct sc_leader *l, const struct sc_site *like, struct sc_er
 	const struct sc_tenure_options options = {
 		.store = like->o->store,
 		.descriptor = &l->site.bucket.descriptor,
+		.holder = &l->holder,
 		.url = l->name,
 		.ttl_ms = like->o->lease_ttl_ms,
 		.open = open_term,
@@ -309,6 +310,7 @@ int sc_leader_open(struct sc_leader *l, const struct sc_site *like, struct sc_er
 	pthread_mutex_init(&l->write_lock, NULL);
 	(void)gethostname(host, sizeof(host) - 1);
 	snprintf(l->name, sizeof(l->name), "process %ld on %s", (long)getpid(), host);
+	sc_holder_open(&l->holder, l->o->path);
 	if (rc == 0)
 		rc = sc_tenure_open(&options, &l->tenure, err);
 	return rc < 0 ? rc : sc_tenure_start(l->tenure, err);
@@ -319,6 +321,7 @@ void sc_leader_close(struct sc_leader *l)
 	if (!l->o)
 		return;
 	sc_tenure_close(l->tenure);
+	sc_holder_close(&l->holder);
 	sc_site_close(&l->site);
 	sc_bytes_done(&l->value);
 	pthread_mutex_destroy(&l->write_lock);

@@ -85,6 +85,7 @@ void sc_follower_reset(struct sc_follower *f);
 /* leader.c: the terms of a candidate. */
 struct sc_leader {
 	const struct sc_replication_options *o;
+	struct sc_holder holder;
 	struct sc_tenure *tenure;
 	struct sc_log_remote remote;
 	char name[SC_LEASE_URL_SIZE]; /* in the lease */

@@ -35,7 +35,7 @@ static bool find(char ret_path[PATH_MAX], const char *directory, const char *nam
 
 int sc_ds_bucket_open(struct sc_bucket *b, const char *url, unsigned shards, struct sc_err *err)
 {
-	int rc = sc_bucket_open(b, url, "streams", NULL, NULL, err);
+	int rc = sc_bucket_open(b, url, SC_DS_BUCKET_KIND, NULL, NULL, err);
 
 	b->descriptor.shards = shards;
 	return rc;
@@ -56,7 +56,11 @@ static int refuse_lost(const struct sc_bucket *b, unsigned shard, struct sc_err 
 
 int sc_ds_bucket_check_shard(const struct sc_bucket *b, unsigned shard, struct sc_err *err)
 {
-	const struct sc_slate_settings settings = { .open_timeout_ms = CHECK_MS };
+	const struct sc_slate_settings settings = {
+		.open_timeout_ms = CHECK_MS,
+		.stop = b->stop,
+		.stop_arg = b->stop_arg,
+	};
 	struct sc_lease_record lease;
 	char url[SC_STORE_URL_SIZE];
 	/* The lease comes first, because a node may be creating the database. */

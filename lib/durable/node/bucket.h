@@ -12,6 +12,7 @@
 #include "durable/engine.h"
 #include "kv/slate/slate.h"
 
+#define SC_DS_BUCKET_KIND "streams"
 #define SC_DS_CACHE_BLOCKS "slatedb-cache" /* in a cache directory */
 
 /* sc_bucket_open for a store of streams. SHARDS is as in cluster/descriptor.h. */

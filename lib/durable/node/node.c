@@ -58,8 +58,9 @@ static int join_store(struct sc_ds_node *node, struct sc_err *err)
 {
 	const struct sc_ds_node_options *o = &node->o;
 	struct sc_bucket b;
-	int rc = sc_ds_bucket_open(&b, o->store, o->subscriptions ? 1 : o->shards, err);
+	int rc = sc_bucket_open(&b, o->store, SC_DS_BUCKET_KIND, o->stop, o->stop_arg, err);
 
+	b.descriptor.shards = o->subscriptions ? 1 : o->shards;
 	if (rc == 0)
 		rc = o->directory ? join_as_server(o, &b, err)
 				  : sc_descriptor_read(b.store, &b.descriptor, err);
@@ -98,8 +99,10 @@ int sc_ds_node_open(const struct sc_ds_node_options *options, struct sc_ds_node 
 		return sc_err_nomem(err, "cannot open the store");
 	node->o = *options;
 	rc = join_store(node, err);
-	if (rc == 0)
+	if (rc == 0) {
+		sc_holder_open(&node->holder, options->directory);
 		rc = open_shards(node, err);
+	}
 	if (rc < 0)
 		sc_ds_node_close(node);
 	else
@@ -143,6 +146,7 @@ void sc_ds_node_close(struct sc_ds_node *node)
 	sc_ds_node_stop(node);
 	sc_balancer_close(node->balancer);
 	for_each_tenure(node, sc_tenure_close);
+	sc_holder_close(&node->holder);
 	free(node);
 }
 

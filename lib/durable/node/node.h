@@ -33,6 +33,8 @@ struct sc_ds_node_options {
 	int64_t commit_interval_ms;
 	bool subscriptions; /* enable them, with the store's keys; requires one shard */
 	struct sc_ds_settings engine;
+	bool (*stop)(void *arg); /* true cancels sc_ds_node_open; may be NULL */
+	void *stop_arg;
 	void (*say)(enum sc_level level, const char *fields, const char *format, ...);
 };
 

@@ -20,6 +20,7 @@ struct sc_ds_node {
 	struct sc_ds_node_options o;
 	struct sc_ds_node_hooks hooks;
 	struct sc_descriptor descriptor;
+	struct sc_holder holder;
 	struct sc_ds_shard shards[SC_DESCRIPTOR_SHARDS_MAX];
 	struct sc_tenure *tenures[SC_DESCRIPTOR_SHARDS_MAX]; /* a command has only one */
 	struct sc_balancer *balancer;                        /* of a server with several shards */

@@ -194,6 +194,7 @@ int sc_ds_shard_open(struct sc_ds_node *node, unsigned number, bool directed, st
 		.store = node->o.store,
 		.descriptor = &node->descriptor,
 		.shard = number,
+		.holder = &node->holder,
 		.url = node->o.advertise,
 		.ttl_ms = node->o.lease_ttl_ms,
 		.directed = directed,

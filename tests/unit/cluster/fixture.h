@@ -67,7 +67,7 @@ static void new_store(void)
 	faults = (struct faults){ 0 };
 }
 
-static void put(const char *key, const char *text)
+static inline void put(const char *key, const char *text)
 {
 	CHECK_OK(sc_store_put(store, key, text, strlen(text), SC_STORE_ALWAYS, NULL, &err), &err);
 }
