@@ -97,8 +97,7 @@ data_checksums() { find root/var/lib/sc root/etc/sc -type f -exec sha256sum {} +
 	[[ -z $output ]]
 }
 
-# Install the package in a booted container and start recording, with a feed and an S3 server beside it.
-start_recording() {
+install_in_container() {
 	[[ $EUID -eq 0 ]] || skip "debootstrap needs root"
 	isolated --net true || skip "cannot create namespaces"
 	create_root
@@ -106,8 +105,13 @@ start_recording() {
 	boot
 	mkdir -p s3/bucket
 	echo '{}' >s3.rules
-	start_mocks
 	follow 'Install the Debian package'
+}
+
+# Install the package in a booted container and start recording, with a feed and an S3 server beside it.
+start_recording() {
+	install_in_container
+	start_mocks
 	follow 'Start recording'
 	wait_for is_archived /var/backups/sc/trades 3
 }
@@ -115,6 +119,48 @@ start_recording() {
 start_mocks() {
 	beside feed python3 "$SC_ROOT/examples/feed.py" 9001
 	beside s3 python3 "$SC_TESTS/interop/s3mock.py" --port 9000 --ready s3.ready
+}
+
+unit_property() { inside systemctl show -P "$2" "$1"; }
+restarted() { [[ $(unit_property "$1" NRestarts) -ge $2 ]]; }
+hit_start_limit() { inside journalctl -u "$1" | grep 'Start request repeated too quickly'; }
+
+@test "under systemd, the servers outlast an outage, and give up on a lasting error" {
+	install_in_container
+	printf '%s\n' 'SC_STREAMS_OPTIONS=--store s3://bucket/streams' AWS_ENDPOINT_URL=http://127.0.0.1:9000 \
+		AWS_REGION=us-east-1 AWS_ACCESS_KEY_ID=ID AWS_SECRET_ACCESS_KEY=secret/of+ID >root/etc/sc/streams
+
+	# The unit of earlier releases, which had no pause.
+	inside systemctl cat sc-streams | sed '/^ExecStopPost=/d' >root/etc/systemd/system/sc-former.service
+	inside systemctl daemon-reload
+	run ! inside systemctl start sc-former
+	wait_for -t 600 hit_start_limit sc-former
+	[[ $(unit_property sc-former ExecMainStatus) -eq 69 ]]
+
+	# The broker's outage is a port that is in use.
+	beside occupant python3 "$SC_TESTS/interop/s3mock.py" --port 9100 --ready occupant.ready
+	wait_for test -s occupant.ready
+	echo 'SC_BROKER_OPTIONS=--listen 127.0.0.1:9100' >root/etc/sc/broker
+	inside systemctl start --no-block sc-streams sc-broker
+	wait_for -t 180 restarted sc-streams 7
+	wait_for -t 180 restarted sc-broker 7
+	stop occupant
+	start_mocks
+	wait_for get -X PUT -H 'Content-Type: text/plain' -d one http://127.0.0.1:4437/v1/stream/s
+	wait_for inside systemctl is-active sc-broker
+	inside systemctl is-failed sc-former
+
+	inside systemctl stop sc-streams sc-broker
+	sed -i 's/^AWS_SECRET_ACCESS_KEY=/&wrong/' root/etc/sc/streams
+	run ! inside systemctl start sc-streams
+	wait_for inside systemctl is-failed sc-streams
+	[[ $(unit_property sc-streams ExecMainStatus) -eq 77 ]]
+	run ! hit_start_limit sc-streams
+
+	# The start limit still ends an error that the unit does not list, here a privileged port.
+	echo 'SC_BROKER_OPTIONS=--listen 127.0.0.1:81' >root/etc/sc/broker
+	inside systemctl start --no-block sc-broker
+	wait_for -t 180 hit_start_limit sc-broker
 }
 
 @test "under systemd, sc-operate(7) works as written" {
