@@ -1,4 +1,10 @@
-/* read.c: GET and HEAD, in the caller's thread. */
+/*
+ * read.c: GET and HEAD, in the caller's thread.
+ *
+ * The official Yjs server adds 1 to the offset of a snapshot. A read therefore treats the position
+ * one byte after a message boundary or the tail as that boundary. No real offset is there, because
+ * a frame begins with four bytes of length.
+ */
 #include "base/clock.h"
 #include "durable/engine_internal.h"
 
@@ -48,13 +54,28 @@ static int look_up(struct sc_ds *ds, struct lookup *l, struct sc_err *err)
 	return look_up_once(ds, l, err);
 }
 
+static bool is_just_after_tail(struct sc_span offset, const struct sc_ds_stream *stream)
+{
+	enum sc_ds_offset_kind kind;
+	uint64_t position;
+
+	return offset.data && sc_ds_offset_parse(offset, &kind, &position) &&
+	       kind == SC_DS_OFFSET_AT && position == stream->tail + 1;
+}
+
 /* The first read: path and offset are settled. true = go on. */
 static bool begin(const struct sc_ds_request *request, const struct sc_ds_stream *stream,
 		  int64_t now_us, struct sc_ds_reader *reader, struct sc_ds_answer *answer)
 {
+	struct sc_ds_request corrected = *request;
+	char tail[SC_DS_OFFSET_TEXT];
 	struct sc_ds_read_plan plan;
 
-	if (!sc_ds_read_decide(request, stream, now_us, &plan, answer))
+	if (stream && is_just_after_tail(request->query.offset, stream)) {
+		sc_ds_offset_format(stream->tail, tail);
+		corrected.query.offset = sc_span_str(tail);
+	}
+	if (!sc_ds_read_decide(&corrected, stream, now_us, &plan, answer))
 		return false;
 	*reader = (struct sc_ds_reader){
 		.live = plan.live,
@@ -139,6 +160,10 @@ static int read_in(struct sc_ds *ds, const struct lookup *l, const struct sc_ds_
 	if (reader->read_bytes && reader->read_bytes < pages.limit)
 		pages.limit = reader->read_bytes;
 	rc = sc_ds_runs_read(l->txn, there, reader->at, &pages, &end, err);
+	if (rc == 0 && !reader->started && reader->at > there->first) {
+		reader->at--; /* perhaps one byte after a boundary */
+		rc = sc_ds_runs_read(l->txn, there, reader->at, &pages, &end, err);
+	}
 	if (rc == 0) {
 		sc_ds_answer_error(answer, 400, "offset is inside a message");
 		return 0;

@@ -11,6 +11,7 @@
 #     clickhouse clickhouse/                   PyPI: clickhouse.txt
 #     node       node/                         npm: package.json, with the hashes of package-lock.json
 #     durable    durable/                      npm: the same in durable/; conda-forge if the system's node is too old
+#     yjs        yjs/                          npm: the same in yjs/; with durable, whose node runs it
 #     s3         moto/, seaweedfs/             PyPI: moto.txt; conda-forge
 #     seaweedfs  seaweedfs/                    conda-forge; with python, which starts it
 #     minio      minio/                        conda-forge; with python, which starts it
@@ -227,6 +228,10 @@ install_set() {
 		# Node resolves a script's imports relative to the script.
 		cp "$here"/durable/*.mjs "$out/durable/"
 		;;
+	yjs)
+		install_set durable
+		set_of yjs "$(cat "$here"/yjs/package{,-lock}.json)" lay_node yjs "$here/yjs/package.json"
+		;;
 	seaweedfs)
 		install_set python
 		conda_set seaweedfs seaweedfs=4.18
@@ -258,14 +263,14 @@ install_set() {
 		conda_set libcurl-8.14.1 libcurl=8.14.1 openssl=3.6.5
 		;;
 	*)
-		echo "$0: no set is named '$1'; use quick, venv, python, wsmsg, socketio, clickhouse, node, durable, s3," \
+		echo "$0: no set is named '$1'; use quick, venv, python, wsmsg, socketio, clickhouse, node, durable, yjs, s3," \
 			"seaweedfs, minio, porcupine, autobahn, promtool, mosquitto, toolchain, glibc, compose, rclone, etcd, jq or java" >&2
 		exit 64
 		;;
 	esac
 }
 
-[[ $# -gt 0 ]] || set -- quick python socketio clickhouse durable s3 minio porcupine promtool mosquitto rclone etcd
+[[ $# -gt 0 ]] || set -- quick python socketio clickhouse durable yjs s3 minio porcupine promtool mosquitto rclone etcd
 for name in "$@"; do
 	install_set "$name"
 done

@@ -4,7 +4,7 @@ import contextlib
 
 from lab import check
 from web import METHODS, NINES, PREFIX, ZERO, after, off, request
-from world import check_every, test
+from world import HOUR_MS, check_every, test
 
 
 @test
@@ -53,19 +53,40 @@ def offsets_of_any_other_form_are_refused(p):
 def an_offset_past_the_tail_is_refused(p):
     s = p.text(b"one")
     for live in (None, "long-poll", "sse"):
-        s.get(off(8), live=live, status=400)
+        s.get(off(9), live=live, status=400)
         s.get(NINES, live=live, status=400)
     s.close()
-    s.get(off(8), status=400)
+    s.get(off(9), status=400)
 
 
 @test(differs="the whole message")
 def an_offset_inside_a_message_is_refused(p):
     s = p.text(b"one", b"two")
-    for inside in (1, 3, 4, 6, 8, 13):
+    for inside in (2, 3, 4, 6, 9, 13):
         for live in (None, "long-poll", "sse"):
             s.get(off(inside), live=live, status=400)
     check(s.get(off(7)).body == b"two", "a boundary is none")
+
+
+@test(differs="other offsets", long_poll_ms=HOUR_MS)
+def one_byte_after_a_boundary_means_that_boundary(p):
+    """The official Yjs server adds 1 to an offset."""
+    s = p.text(b"one")
+    r = s.get(off(8))
+    check((r.body, r.next, r.fresh) == (b"", off(7), "true"), r)
+    with contextlib.closing(s.waiter(off(8))) as waiter, s.sse(off(8)) as events:
+        events.pair()
+        s.post(b"two")
+        check(waiter.reply().body == b"two", "a waiting long-poll")
+        check(events.until(off(14))[0] == [b"two"], "waiting events")
+    for stream in (s, p.fork(s)):
+        for boundary, rest in ((0, b"onetwo"), (7, b"two")):
+            for r in (stream.get(off(boundary + 1)), stream.poll(off(boundary + 1))):
+                check((r.body, r.next, r.etag) == (rest, off(14), stream.get(off(boundary)).etag), r)
+            with stream.sse(off(boundary + 1)) as events:
+                check(b"".join(events.until(off(14))[0]) == rest, "events after", boundary)
+    s.close()
+    check(s.get(off(15)).closed == "true", "the end of a closed stream")
 
 
 @test

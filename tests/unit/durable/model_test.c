@@ -282,6 +282,8 @@ static void do_read(struct oracle *o, const struct op *op, bool engine)
 		at = op->at;
 		sc_ds_offset_format(at, text);
 	}
+	if (!want && at > s->first && at - 1 <= o_tail(s) && o_message_at(s, at - 1) != NONE)
+		at--; /* one byte after a boundary means that boundary */
 	if (!want)
 		want = at > o_tail(s)                ? 400
 		       : at < s->first               ? 410
