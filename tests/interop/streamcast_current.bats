@@ -30,6 +30,20 @@ scenario() { "${python_new[@]}" "$SC_TESTS/interop/streamcast_current.py" "$@"; 
 	done
 }
 
+# On a busy machine, the client may close too late for the hint.
+fails_with_hint() {
+	scenario wrong_wire "$url/trades" && has server.err 'add ?wire=5 to its URL'
+}
+
+@test "a client that lacks wire= causes one hint, and one that has it causes none" {
+	serve server --publish data/trades
+	scenario connect_and_close "$url/trades?wire=5"
+	run ! has server.err wire=
+	wait_for fails_with_hint
+	stop server
+	[[ $(grep -c wire= server.err) -eq 1 ]]
+}
+
 @test "publisher= stores each row once across reconnects, and needs no wire=" {
 	hold server
 	serve server --publish data/trades live=-

@@ -35,6 +35,16 @@ async def raises(kind: type[Exception], call: Awaitable[Any]) -> Any:
     raise AssertionError(f"expected {kind.__name__}")
 
 
+async def connect_and_close(url: str) -> None:
+    async with streamcast.connect(url), streamcast.publish(url):
+        pass
+
+
+async def wrong_wire(url: str) -> None:
+    await raises(streamcast.ProtocolError, streamcast.connect(url))
+    await raises(streamcast.ProtocolError, streamcast.publish(url))
+
+
 async def exactly_once(url: str) -> None:
     first = await streamcast.publish(url, publisher="é/1")
     mark = first.info.publisher

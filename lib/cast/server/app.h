@@ -98,6 +98,7 @@ struct sc_app {
 	struct sc_follow_group *follows; /* of all logs */
 	struct sc_watch *follows_watch;
 	bool warned_polling;
+	bool hinted_wire;
 	struct sc_feed_pool *feeds; /* reads archives */
 	struct sc_wake *fed;
 	struct sc_timer *tick;
@@ -182,6 +183,7 @@ struct sc_visit {
 	struct sc_host *host; /* NULL when refused */
 	enum sc_visit_kind kind;
 	int wire;              /* that it selected; 0: the default */
+	int64_t hint_until_us; /* monotonic; closing before then suggests that it needs ?wire= */
 	struct sc_close close; /* why it was refused; for a publisher, what follows `out` */
 	struct sc_subscriber *subscriber;
 	struct sc_publisher *publisher;

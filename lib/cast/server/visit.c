@@ -1,6 +1,7 @@
 /* cast/server/visit.c: one connection: who it is, what it wants, what it gets. */
 #include <stdlib.h>
 
+#include "base/clock.h"
 #include "base/sys.h"
 #include "net/http/http.h"
 #include "cast/server/app.h"
@@ -16,6 +17,8 @@
 
 #define ENVELOPE_BYTES 128 /* of a producer's frame, around its one row */
 #define SLOW_MS 10000      /* a dropped subscriber may take what was sent before for so long */
+
+#define GREETING_US 1000000 /* a client that rejects the greeting closes within this time */
 
 void sc_visit_weigh(struct sc_visit *v)
 {
@@ -330,6 +333,26 @@ static bool may_send_blocks(const struct sc_visit *v)
 	       sc_conn_has_room(v->conn, shares * SC_WRITER_BYTES_MAX);
 }
 
+/* Every release of streamcast sends the same request, with the User-Agent of Python's websockets. */
+static bool may_need_wire(const struct sc_visit *v, const struct sc_request *request)
+{
+	return !v->wire && v->app->o->stream.wire < 5 &&
+	       sc_span_starts(request->user_agent, SC_SPAN("Python/"));
+}
+
+static void hint_at_wire(struct sc_visit *v)
+{
+	bool was_greeted = v->subscriber || v->publisher;
+
+	if (!was_greeted || v->app->hinted_wire || sc_mono_us() >= v->hint_until_us)
+		return;
+	v->app->hinted_wire = true;
+	sc_app_say(v->app, SC_NOTICE,
+		   "Python client %s closed just after the greeting; if streamcast raised "
+		   "ProtocolError, add ?wire=5 to its URL (for older releases, see sc-wire(7))",
+		   sc_conn_peer(v->conn));
+}
+
 static void on_upgrade(void *arg, struct sc_conn *conn, const struct sc_request *request,
 		       struct sc_reply *reply)
 {
@@ -346,6 +369,8 @@ static void on_upgrade(void *arg, struct sc_conn *conn, const struct sc_request 
 	sc_grant_done(&grant);
 	if (v)
 		v->knows_blocks = sc_envelope_offered(request->user_agent);
+	if (v && may_need_wire(v, request))
+		v->hint_until_us = sc_mono_us() + GREETING_US;
 	if (v && admit(v, kind_of(&r.target), &r) && r.target.publish) {
 		reply->message_max_bytes = publisher_limit(v->host);
 		v->sends_blocks = may_send_blocks(v);
@@ -393,6 +418,7 @@ static void on_message(void *arg, struct sc_conn *conn, enum sc_message kind, st
 
 	(void)arg;
 	(void)kind; /* original publishers send either */
+	v->hint_until_us = 0;
 	if (v->kind == SC_VISIT_PUBLISHER)
 		sc_publish_message(v, data);
 	else if ((v->kind == SC_VISIT_SUBSCRIBER || v->kind == SC_VISIT_REPORTER) && v->host->log)
@@ -549,6 +575,8 @@ static void on_closed(void *arg, struct sc_conn *conn, int code, struct sc_span 
 	(void)reason;
 	if (!v)
 		return;
+	if (by_peer)
+		hint_at_wire(v);
 	if (code == 1013 && !by_peer)
 		sc_app_say(v->app, SC_INFO,
 			   "%s was cut off: connection buffers reached --max-memory",
