@@ -268,19 +268,40 @@ reader_notices_restore() {
 	[[ $(follow | wc -l) == 4 ]]
 }
 
+manual_block() { sed -n "/^$1/,/^\.Ed/p" "$SC_ROOT/man/sc-streams.5" | sed '$d'; } # FIRST-LINE
+back_up() { sh -c "$(manual_block '#!')"; }
+restore_backup() { sh -ec "$(manual_block 'mv s damaged')"; }
+
+@test "each run of the backup script adds a current copy, or fails and adds none" {
+	command -v mdb_copy || skip "mdb_copy is missing; install lmdb-utils"
+	ready server "${on_disk[@]}" --subscriptions
+	for message in '"first"' '"second"'; do
+		fill "$message"
+		run -0 back_up
+		[[ -z $output ]]
+	done
+	stop server
+	overwrite s/streams.mdb '"second"' '{second"'
+	run -65 back_up
+	[[ -n $output ]]
+	rm s/streams.mdb
+	run ! back_up
+	[[ $(find backups -mindepth 1 -maxdepth 1 | wc -l) -eq 2 ]]
+	restore_backup
+	same {damaged,s}/subscription-keys
+	ready server "${on_disk[@]}"
+	[[ $(request) == '["first","second"]' ]]
+}
+
 @test "after a local backup is restored, a reader stops instead of skipping messages" {
 	command -v mdb_copy || skip "mdb_copy is missing; install lmdb-utils"
 	ready server "${on_disk[@]}"
 	fill 1
-	mkdir backup
-	mdb_copy -n s/streams.mdb backup/streams.mdb
-	sc-streams verify backup
+	back_up
 	read_past_backup
 	refused 75 'stop it first' sc-streams reset-ids s
 	stop server
-	mv s damaged
-	cp -a backup s
-	sc-streams reset-ids s
+	restore_backup
 	ready server "${on_disk[@]}"
 	reader_notices_restore
 }

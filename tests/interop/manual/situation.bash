@@ -100,7 +100,7 @@ prepare_history() {
 		sc-capture wss://ws.example/ --map 'if .seq == 1 then error else . end' --count 2 --log data/trades || [[ $? == 1 ]]
 		;;
 	*--drop-table*) sc-seal data/trades --force --table --archive backup ;;
-	'mv s damaged'*) cp -a s backup ;;
+	'mv s damaged'*) mkdir backups && cp -a s backups/1 ;;
 	*'unsubscribe NAME'*) sc-node ctl subscribe NAME orders ;;
 	'sc-node request'*)
 		sc-node ctl subscribe api rpc
