@@ -39,9 +39,42 @@ teardown() { sc_teardown; }
 @test "05: back up and restore; the crontab works without an environment, and silently" {
 	follow_guide 05-backup.md
 	echo '{"price":1}' | sc-log append data/trades >appended
-	run -0 env -i -C / /bin/sh -ec "$(sed -E 's|^([*/0-9]+ ){5}||' sc.cron)"
+	start_monitor
+	run -0 cron_jobs '*/5 * * * *'
 	[[ -z $output ]]
 	prints appended sc-catchup backup/trades --last 1
+}
+
+heartbeats() { grep -c 'GET /trades .* 200' monitor.err; }
+
+@test "05: the crontab starts the capture; the heartbeat stops with the capture, and when a log vanishes" {
+	local port
+
+	follow_guide 05-backup.md 'Seal, back up and restore' 'Back up from cron'
+	echo 1 | sc-log append -q --create data/other
+	start_monitor
+	port=$(free_port)
+	start feed python3 "$SC_ROOT/examples/feed.py" "$port"
+	wait_for has feed.out ws:
+	echo "--url ws://127.0.0.1:$port/ --send '{\"event\":\"bts:subscribe\"}' --count 3" >feed.options
+	cron_jobs @reboot
+	[[ $(sc-log read data/trades | wc -l) -eq 6 ]]
+	run -0 cron_jobs '*/5 * * * *'
+	[[ -z $output && $(heartbeats) -eq 1 ]]
+
+	mv data/trades vanished
+	run -3 cron_jobs '*/5 * * * *'
+	[[ $output == *data/trades* && $(heartbeats) -eq 1 ]]
+	mv vanished data/trades
+	run -0 cron_jobs '*/5 * * * *'
+	[[ $(heartbeats) -eq 2 ]]
+
+	sed -i 's/--max-age 10m/--max-age 1ms/' sc.cron # in place of waiting
+	run -2 cron_jobs '*/5 * * * *'
+	[[ $output == *'data/trades: last row is '* && $(heartbeats) -eq 2 ]]
+	sed -i /--max-age/d sc.cron # the recording was ended on purpose
+	run -0 cron_jobs '*/5 * * * *'
+	[[ -z $output ]]
 }
 
 @test "06: replay and SQL" {

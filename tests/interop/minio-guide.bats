@@ -28,7 +28,8 @@ teardown() { sc_teardown; }
 	mkdir .aws
 	printf '%s\n' '[default]' "endpoint_url=$AWS_ENDPOINT_URL" "aws_access_key_id=$AWS_ACCESS_KEY_ID" \
 		"aws_secret_access_key=$AWS_SECRET_ACCESS_KEY" >.aws/config
-	run -0 env -i -C / HOME="$PWD" AWS_ENDPOINT_URL="$AWS_ENDPOINT_URL" /bin/sh -ec "$(sed -E 's|^([*/0-9]+ ){5}||' sc.cron)"
+	start_monitor
+	run -0 cron_jobs '*/5 * * * *' HOME="$PWD" AWS_ENDPOINT_URL="$AWS_ENDPOINT_URL"
 	equal "$output" ''
 	prints appended sc-catchup "$shelf/trades" --last 1
 }

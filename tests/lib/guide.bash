@@ -14,6 +14,25 @@ follow_guide() {
 		python3 -B "$SC_TESTS/lib/guide.py" run "$SC_ROOT/man/guide/$1" "${@:2}" </dev/null 3>&-
 }
 
+# Receives the heartbeats of cron_jobs, and logs them to monitor.err.
+start_monitor() {
+	install -D /dev/null monitor/trades
+	start monitor python3 -u -m http.server --bind 127.0.0.1 --directory monitor 0
+	wait_for has monitor.out '/)'
+	monitor=$(grep -o 'http://127.0.0.1:[0-9]*' monitor.out)
+}
+
+# cron_jobs SCHEDULE [VARIABLE=VALUE]...: run those lines of chapter 5's sc.cron, each in its own shell, until one fails.
+cron_jobs() {
+	local line path
+
+	path=$(grep ^PATH= sc.cron)
+	while read -r line; do
+		[[ $line == "$1 "* ]] || continue
+		env -i -C / "$path" HEARTBEAT="$monitor" "${@:2}" /bin/sh -c "${line#"$1"}" </dev/null || return
+	done <sc.cron
+}
+
 # links_work DIRECTORY: from its README.md, every link leads to a file and a heading, and the guide can be reached.
 links_work() {
 	local pages=("$(realpath "$1/README.md")") i link file target
