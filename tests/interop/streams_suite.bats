@@ -67,8 +67,14 @@ not_passed() {
 
 @test "the official client reads all that is there: JSON, bytes, text" {
 	serve_streams
-	run timeout 60 node "$packages/client.mjs" catch-up
+	run env DS_PAGES=3 timeout 60 node "$packages/client.mjs" catch-up
 	[ "$status" -eq 0 ]
+	[ "$output" = good ]
+}
+
+@test "the official client reads all with live: false if --max-read allows it" {
+	serve_streams --max-read 4M
+	run -0 env DS_PAGES=1 timeout 60 node "$packages/client.mjs" catch-up
 	[ "$output" = good ]
 }
 

@@ -47,6 +47,7 @@ async function catchUp() {
 		}
 		offset = res.offset
 	}
+	assert.equal(pages.length, Number(process.env.DS_PAGES))
 	assert.ok(Buffer.concat(pages).equals(Buffer.from(data)))
 
 	const text = `${base}/text`
