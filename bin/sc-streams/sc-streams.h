@@ -25,7 +25,7 @@ struct serve_opts {
 	uint64_t max_body, max_held, max_read, max_inflight_stream, max_inflight_shard,
 		max_fork_copy;
 	const char *store, *advertise, *peer_ca, *peer_cert, *peer_key;
-	int64_t shards, lease_ttl_ms, forward_ms, commit_interval_ms;
+	int64_t shards, lease_ttl_ms, forward_ms, commit_interval_ms, retry_for_ms;
 	uint64_t cache_bytes;
 };
 struct plain_opts {

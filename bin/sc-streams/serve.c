@@ -135,6 +135,13 @@ const struct sc_opt serve_options[] = {
 	  .min = 500,
 	  .max = SC_LEASE_TTL_MAX_MS,
 	  .help = "how long the other nodes wait before they take over from this one" },
+	{ .name = "retry-for",
+	  .kind = SC_OPT_DURATION,
+	  .arg = "DUR",
+	  .into = offsetof(struct serve_opts, retry_for_ms),
+	  .special = "none",
+	  .help = "if the bucket is unreachable at start-up, respond with 503 and retry for this "
+		  "long; none sets no limit" },
 	{ .name = "cache-size",
 	  .kind = SC_OPT_SIZE,
 	  .arg = "SIZE",
@@ -338,7 +345,8 @@ static int check(const struct serve_opts *o, struct sc_err *err)
 	}
 	if (!o->store)
 		sc_unused_warn(serve_options, o,
-			       "lease-ttl cache-size forward-timeout max-fork-copy", "--store");
+			       "lease-ttl retry-for cache-size forward-timeout max-fork-copy",
+			       "--store");
 	if (!o->subscriptions)
 		sc_unused_warn(serve_options, o, "webhook-timeout max-subscriptions max-links",
 			       "--subscriptions");
@@ -383,6 +391,7 @@ static void fill(const struct serve_opts *o, struct sc_ds_http_options *s)
 		.forward_ms = o->forward_ms,
 		.fork_copy_max = o->max_fork_copy,
 		.fork_audit_ms = FORK_AUDIT_TTLS * o->lease_ttl_ms,
+		.retry_for_ms = o->retry_for_ms,
 		.ready_fd = o->port.ready_fd,
 		.say = sc_say_fields,
 	};
@@ -466,7 +475,10 @@ static int serve_as_node(const struct serve_opts *o, const char *directory,
 	if (lock_fd < 0)
 		return lock_fd;
 	/* Signals still end the process here, where it may wait for the bucket and holds no lease. */
-	rc = sc_ds_node_open(&options, &http->node, err);
+	if (o->retry_for_ms == 0)
+		rc = sc_ds_node_open(&options, &http->node, err);
+	else
+		http->probe = &options;
 	block_signals();
 	if (rc == 0)
 		rc = sc_ds_http_run(NULL, http, err);

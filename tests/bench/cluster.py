@@ -18,6 +18,7 @@ BATCH = b"[" + b",".join(trades(0, 1000).split()) + b"]"  # with random digits, 
 JSON = {"Content-Type": "application/json"}
 TTL_S = 3
 SHARDS, SHARDS_S = 64, 40
+RESTART_COMMITS = 200  # before each kill; the restart replays them
 
 
 def timed_ms(client, method, path, body=None):
@@ -141,6 +142,30 @@ def many_shards(b, record, s3):
                [1024], "1 GiB", 1, "less")
 
 
+def restart_s(node, names):
+    """From a kill until every shard has acknowledged an append."""
+    client = node.client()
+    for name in names * (RESTART_COMMITS // len(names)):
+        timed_ms(client, "POST", name, ROW)
+    began = time.perf_counter()
+    node.stop()
+    node.start(keep_cache=True)
+    for name in names:
+        wait_until("an append", lambda name=name: node.request("POST", name, ROW, JSON).status == 204)
+    return time.perf_counter() - began
+
+
+def restarts(b, record, s3, shards):
+    with Cluster(s3, size=1, shards=shards, program=b.prog("sc-streams")) as cluster:
+        cluster.nodes[0].env["AWS_ENDPOINT_URL"] = f"http://127.0.0.1:{s3['weed']}"
+        (node,) = cluster.start()
+        names = [cluster.name_in(shard, "single") for shard in range(shards)]
+        for name in names:
+            timed_ms(node.client(), "PUT", name)
+        slowest = max(restart_s(node, names) for _ in range(min(b.rounds, 3)))
+        record(f"cluster, --shards {shards}: slowest restart after a kill, s", "s", [slowest], [2], "2 s", 1, "less")
+
+
 def bench_cluster(b, record, missing):
     if why := why_missing("seaweedfs"):
         missing("sc-streams --store", "SeaweedFS", why)
@@ -148,4 +173,6 @@ def bench_cluster(b, record, missing):
     with seaweedfs(b.dir) as s3:
         for delay_ms in (0, 20):
             measure(b, record, s3, delay_ms)
+        for shards in (1, 8):
+            restarts(b, record, s3, shards)
         many_shards(b, record, s3)

@@ -9,8 +9,11 @@
 #include "base/file.h"
 #include "base/jsonw.h"
 #include "durable/server/http_internal.h"
+#include "durable/server/probe.h"
 
 #define TICK_MS 1000
+#define PROBE_QUIET_MS 1000 /* a bucket that responds within this time causes no 503 */
+#define PROBE_GRACE_MS 500
 #define HEAD_MAX 16384
 #define LINGERING_MAX 1000    /* connections outside --max-clients */
 #define UNIDENTIFIED_MAX 5000 /* connections beyond --max-per-address, without --max-clients */
@@ -171,10 +174,6 @@ static int open_all(struct sc_ds_http *http, struct sc_err *err)
 		rc = open_sockets(http, err);
 	if (rc == 0)
 		rc = open_workers(http, err);
-	if (rc == 0)
-		rc = sc_ds_http_attach(http, err);
-	if (rc == 0)
-		rc = sc_ds_monitor_open(http, err);
 	return rc;
 }
 
@@ -184,6 +183,8 @@ static void close_all(struct sc_ds_http *http)
 	sc_loop_free(http->loop);
 	sc_ds_http_detach(http);
 	sc_ds_monitor_close(http->monitor);
+	if (http->o.probe)
+		sc_ds_node_close(http->o.node);
 	for (size_t i = 0; http->workers && i < http->worker_count; i++) {
 		for (size_t k = 0; http->workers[i].logs && k < http->logs.count; k++)
 			sc_log_close(http->workers[i].logs[k]);
@@ -207,6 +208,7 @@ static int tell_ready(struct sc_ds_http *http, struct sc_err *err)
 	char members[32 + 6 * SC_DS_PATH_MAX];
 	struct sc_jsonw w = sc_jsonw_fixed(members, sizeof(members));
 
+	http->told_ready = true;
 	if (sc_access_lists_all(&http->access))
 		sc_access_notice(&http->access, &http->listen, "read, write and delete streams",
 				 "--cors", http->o.say);
@@ -265,7 +267,7 @@ static void on_reload(void *arg, int signo)
 		sc_ds_http_warn(http, &err, "; keeping the old certificates for forwarding");
 }
 
-static void on_drained(void *loop)
+static void stop_loop(void *loop)
 {
 	sc_loop_stop(loop);
 }
@@ -282,10 +284,10 @@ static void on_stop(void *arg, int signo)
 	}
 	if (http->o.node)
 		sc_ds_node_drain(http->o.node);
-	else
+	else if (http->ds)
 		sc_ds_stop(http->ds);
 	sc_ds_logs_stop(&http->logs);
-	sc_http_server_shutdown(http->server, http->o.grace_ms, on_drained, http->loop);
+	sc_http_server_shutdown(http->server, http->o.grace_ms, stop_loop, http->loop);
 }
 
 static int open_loop(struct sc_ds_http *http, struct sc_err *err)
@@ -301,19 +303,87 @@ static int open_loop(struct sc_ds_http *http, struct sc_err *err)
 	return rc < 0 ? rc : sc_timer_new(http->loop, on_tick, http, &http->tick, err);
 }
 
-static int serve(struct sc_ds_http *http, struct sc_err *err)
+static int run_server(struct sc_ds_http *http, struct sc_err *err)
 {
-	int log_fd = http->logs.follows ? sc_follow_group_fd(http->logs.follows) : -1;
 	int rc = sc_http_server_start(http->server, &http->listen, err);
-	struct sc_watch *watch; /* freed with the loop */
 
-	if (rc == 0 && log_fd >= 0)
-		rc = sc_watch_new(http->loop, log_fd, SC_READABLE, on_log_change, http, &watch,
-				  err);
-	if (rc == 0)
+	if (rc == 0 && !http->told_ready)
 		rc = tell_ready(http, err);
 	sc_timer_start(http->tick, 0);
 	return rc < 0 ? rc : sc_loop_run(http->loop, err);
+}
+
+static int serve(struct sc_ds_http *http, struct sc_err *err)
+{
+	int log_fd = http->logs.follows ? sc_follow_group_fd(http->logs.follows) : -1;
+	int rc = sc_ds_http_attach(http, err);
+	struct sc_watch *watch; /* freed with the loop */
+
+	if (rc == 0)
+		rc = sc_ds_monitor_open(http, err);
+	if (rc == 0 && log_fd >= 0)
+		rc = sc_watch_new(http->loop, log_fd, SC_READABLE, on_log_change, http, &watch,
+				  err);
+	return rc < 0 ? rc : run_server(http, err);
+}
+
+/* Waiting for the bucket. A first server responds with 503, and a second inherits its sockets. */
+
+static void on_probed(void *arg)
+{
+	struct sc_ds_http *http = arg;
+
+	if (!http->stopping)
+		sc_http_server_drain(http->server, PROBE_GRACE_MS, stop_loop, http->loop);
+}
+
+static int refuse_while_probing(struct sc_ds_http *http, const struct sc_ds_probe *probe,
+				struct sc_err *err)
+{
+	struct sc_timer *quiet;
+	int rc = sc_timer_new(http->loop, stop_loop, http->loop, &quiet, err);
+
+	if (rc < 0)
+		return rc;
+	sc_timer_start(quiet, PROBE_QUIET_MS);
+	rc = sc_loop_run(http->loop, err);
+	sc_timer_free(quiet);
+	if (rc < 0 || http->stopping || sc_ds_probe_is_done(probe))
+		return rc;
+	http->is_probing = true;
+	return run_server(http, err);
+}
+
+static void close_first_server(struct sc_ds_http *http)
+{
+	sc_http_server_free(http->server);
+	http->server = NULL;
+	http->is_probing = false;
+	sc_bytes_done(&http->rejection);
+	sc_bytes_done(&http->every);
+}
+
+/* Sets http->o.node, unless it fails or a signal ends it. */
+static int probe_bucket(struct sc_ds_http *http, struct sc_err *err)
+{
+	struct sc_ds_probe *probe;
+	struct sc_wake *done = NULL;
+	int rc = sc_ds_http_prepare_node(http, err), opened = 0;
+
+	if (rc == 0)
+		rc = sc_wake_new(http->loop, on_probed, http, &done, err);
+	if (rc == 0)
+		rc = sc_ds_probe_start(http->o.probe, http->o.retry_for_ms, done, &probe, err);
+	if (rc == 0) {
+		rc = refuse_while_probing(http, probe, err);
+		close_first_server(http);
+		opened = sc_ds_probe_finish(probe, &http->o.node, rc < 0 ? NULL : err);
+	}
+	sc_wake_free(done);
+	if (rc < 0 || http->stopping)
+		return rc;
+	rc = opened < 0 ? opened : put_constants(http, err);
+	return rc < 0 ? rc : open_server(http, err);
 }
 
 int sc_ds_http_run(struct sc_ds *ds, const struct sc_ds_http_options *options, struct sc_err *err)
@@ -333,7 +403,9 @@ int sc_ds_http_run(struct sc_ds *ds, const struct sc_ds_http_options *options, s
 	rc = open_loop(http, err);
 	if (rc == 0)
 		rc = open_all(http, err);
-	if (rc == 0)
+	if (rc == 0 && http->o.probe)
+		rc = probe_bucket(http, err);
+	if (rc == 0 && !http->stopping)
 		rc = serve(http, err);
 	close_all(http);
 	free(http);

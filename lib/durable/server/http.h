@@ -19,6 +19,7 @@
 #include "durable/engine.h"
 
 struct sc_ds_node;
+struct sc_ds_node_options;
 
 struct sc_ds_http_options { /* the defaults are those of sc-streams's option table */
 	const char *const *listen;    /* net/listen.h */
@@ -53,11 +54,13 @@ struct sc_ds_http_options { /* the defaults are those of sc-streams's option tab
 	int64_t forward_ms;           /* limit on the owner's silence, beyond a live read's wait; 0: 30 s */
 	uint64_t fork_copy_max;       /* for a fork from another shard */
 	int64_t fork_audit_ms;        /* see durable/node/forks.h */
+	const struct sc_ds_node_options *probe; /* instead of `node`: the server opens and closes it */
+	int64_t retry_for_ms;         /* see durable/server/probe.h */
 	int ready_fd;                 /* -1: none */
 	void (*say)(enum sc_level level, const char *fields, const char *format, ...);
 };
 
-/* Serves until a signal ends it. DS is NULL with options->node. */
+/* Serves until a signal ends it. DS is NULL with options->node or options->probe. */
 int sc_ds_http_run(struct sc_ds *ds, const struct sc_ds_http_options *options, struct sc_err *err);
 
 #endif

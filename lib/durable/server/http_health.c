@@ -220,6 +220,10 @@ struct sc_ds_health sc_ds_http_health(struct sc_ds_http *http)
 	struct sc_ds_monitor *monitor = http->monitor;
 	struct sc_ds_health health = { 0 };
 
+	if (http->is_probing) {
+		add_outage(&health, "store", SC_DS_PROBING_REASON);
+		return health;
+	}
 	if (http->o.node)
 		examine_node(http->o.node, &health);
 	else

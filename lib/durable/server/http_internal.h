@@ -41,6 +41,8 @@
  * Only with SC_DS_PEER_FIELD is that value used, and the per-address limit lifted. */
 #define SC_DS_HOP_FIELD "Sc-Forwarded"
 
+#define SC_DS_PROBING_REASON "the bucket has not been reached yet"
+
 enum { SC_DS_MAY_READ = 1, SC_DS_MAY_WRITE = 2, SC_DS_MAY_ADMIN = 4 };
 
 enum sc_ds_phase {
@@ -176,6 +178,7 @@ struct sc_ds_http {
 	atomic_size_t waiting[2]; /* long-polls, SSE */
 
 	/* In a cluster. */
+	bool is_probing; /* there is no node yet; changes only while no server runs */
 	struct sc_ds_jobs *pool;
 	struct sc_ds_jobs *fork_pool; /* these two only with several shards */
 	struct sc_ds_forks *forks;
@@ -186,7 +189,7 @@ struct sc_ds_http {
 	/* The main thread, which accepts, reads signals and follows the logs. */
 	struct sc_loop *loop;
 	struct sc_timer *tick;
-	bool warned_of_polling;
+	bool warned_of_polling, told_ready;
 };
 
 /* -- http_node.c -- */
@@ -194,6 +197,8 @@ struct sc_ds_http {
 int sc_ds_http_attach(struct sc_ds_http *http, struct sc_err *err);
 /* After the server has been freed; also if attaching failed or was never tried. */
 void sc_ds_http_detach(struct sc_ds_http *http);
+/* Checks the files that a node will need. Attaching includes this. */
+int sc_ds_http_prepare_node(struct sc_ds_http *http, struct sc_err *err);
 int sc_ds_http_load_peer_tls(struct sc_ds_http *http, struct sc_err *err);
 
 /* -- http_conn.c: the life of a connection -- */

@@ -89,6 +89,13 @@ int sc_ds_http_load_peer_tls(struct sc_ds_http *http, struct sc_err *err)
 	return sc_upstream_tls_load(&http->peer_tls, &files, err);
 }
 
+int sc_ds_http_prepare_node(struct sc_ds_http *http, struct sc_err *err)
+{
+	int rc = sc_ds_http_load_peer_tls(http, err);
+
+	return rc == 0 && http->o.subscriptions ? check_webhooks(http, err) : rc;
+}
+
 static void on_fork_warning(void *http, const struct sc_err *err)
 {
 	if (sc_ds_http_may_warn_of_peer(http))
@@ -117,7 +124,7 @@ static int start_node(struct sc_ds_http *http, struct sc_err *err)
 	const struct sc_ds_node_hooks hooks = { .gained = on_gained,
 						.losing = on_losing,
 						.arg = http };
-	int rc = sc_ds_http_load_peer_tls(http, err);
+	int rc = sc_ds_http_prepare_node(http, err);
 
 	if (!http->o.forward_ms)
 		http->o.forward_ms = FORWARD_MS;
@@ -125,8 +132,6 @@ static int start_node(struct sc_ds_http *http, struct sc_err *err)
 		http->workers[i].upstreams.tls = &http->peer_tls;
 		http->workers[i].upstreams.idle_ms = http->o.idle_ms / 2;
 	}
-	if (rc == 0 && http->o.subscriptions)
-		rc = check_webhooks(http, err);
 	if (rc == 0)
 		rc = sc_ds_jobs_new(SC_DS_JOBS_THREADS_MAX, &http->pool, err);
 	if (rc == 0 && sc_ds_node_store(http->o.node)->shards > 1)

@@ -243,7 +243,7 @@ void sc_ds_page_metrics(struct sc_ds_conn *conn)
 	struct sc_ds_stats stats;
 	struct sc_err err;
 
-	if (!http->o.node && sc_ds_stats(conn->ds, &stats, &err) < 0) {
+	if (http->ds && sc_ds_stats(conn->ds, &stats, &err) < 0) {
 		sc_ds_http_warn(conn->worker->http, &err, "");
 		sc_ds_answer_busy(answer, "the store cannot be asked now");
 		return;
@@ -259,7 +259,7 @@ void sc_ds_page_metrics(struct sc_ds_conn *conn)
 	sc_metrics_put(&m, "start_time_seconds", "When the server started, since 1970 UTC.",
 		       (uint64_t)(http->began_us / 1000000));
 	put_face(http, &m);
-	if (!http->o.node || sc_ds_put_cluster_metrics(http, &m, &stats)) {
+	if (http->ds || (http->o.node && sc_ds_put_cluster_metrics(http, &m, &stats))) {
 		put_engine(&stats, &m);
 		sc_metrics_put(&m, "store_ok", "1 while the store accepts writes.",
 			       !stats.broken && !health.outage);

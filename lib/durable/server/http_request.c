@@ -148,6 +148,11 @@ static void route(struct sc_ds_conn *conn)
 
 	if (page(conn, known))
 		return;
+	if (http->is_probing && strcmp(conn->method, "OPTIONS") != 0) {
+		sc_ds_answer_busy(&conn->call.answer, SC_DS_PROBING_REASON);
+		conn->route = SC_DS_ROUTE_REFUSED;
+		return;
+	}
 	if (!sc_span_starts(path, http->prefix) || path.len == http->prefix.len) {
 		sc_ds_conn_refuse(conn, 404, "there is nothing at this path");
 		return;
@@ -179,7 +184,10 @@ static void check_access(struct sc_ds_conn *conn, const struct sc_http_head *hea
 
 	conn->not_owner = !conn->from_peer && sc_http_field(head, SC_DS_PEER_FIELD).data;
 	if (conn->not_owner)
-		sc_ds_conn_refuse(conn, 503, "the request is for a node of another store");
+		sc_ds_conn_refuse(conn, 503,
+				  conn->worker->http->is_probing
+					  ? SC_DS_PROBING_REASON
+					  : "the request is for a node of another store");
 	else if (!sc_access_host_allowed(access, head))
 		sc_ds_conn_refuse(conn, 403, SC_ACCESS_HOST_REFUSED);
 	else if ((origin == SC_ORIGIN_LOCAL || origin == SC_ORIGIN_FOREIGN) &&

@@ -118,9 +118,10 @@ class Node:
         return [self.cluster.program, "--store", self.cluster.url, "--advertise", self.url, "--listen", "127.0.0.1:0",
                 "--lease-ttl", f"{self.cluster.ttl_s}s", *shards, *self.cluster.options, self.directory]
 
-    def start(self):
-        """Starts with an empty disk, like a replacement machine."""
-        shutil.rmtree(self.directory, ignore_errors=True)
+    def start(self, keep_cache=False):
+        """By default, starts with an empty disk, like a replacement machine."""
+        if not keep_cache:
+            shutil.rmtree(self.directory, ignore_errors=True)
         with open(self.log, "ab") as log:
             read_fd, write_fd = os.pipe()
             self.process = subprocess.Popen([*self.command(), "--ready-fd", str(write_fd)], pass_fds=[write_fd],

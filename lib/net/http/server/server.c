@@ -186,16 +186,22 @@ static void on_worker_empty(void *arg)
 		done(s->done_arg);
 }
 
-void sc_http_server_shutdown(struct sc_http_server *s, int64_t grace_ms, void (*done)(void *arg),
-			     void *arg)
+void sc_http_server_drain(struct sc_http_server *s, int64_t grace_ms, void (*done)(void *arg),
+			  void *arg)
 {
-	sc_notify_stopping();
 	s->done = done;
 	s->done_arg = arg;
 	stop_accepting(s);
 	advance_phase(s, SC_HTTP_DRAINING);
 	sc_timer_start(s->grace_timer, grace_ms);
 	sc_wake_up(s->emptied);
+}
+
+void sc_http_server_shutdown(struct sc_http_server *s, int64_t grace_ms, void (*done)(void *arg),
+			     void *arg)
+{
+	sc_notify_stopping();
+	sc_http_server_drain(s, grace_ms, done, arg);
 }
 
 void sc_http_server_free(struct sc_http_server *s)

@@ -82,6 +82,9 @@ int sc_http_server_start(struct sc_http_server *server, const struct sc_listen_l
  * call replaces that time. DONE runs once, when none is left, and may free the server. */
 void sc_http_server_shutdown(struct sc_http_server *server, int64_t grace_ms,
 			     void (*done)(void *arg), void *arg);
+/* The same, without telling the service manager that the program is stopping. */
+void sc_http_server_drain(struct sc_http_server *server, int64_t grace_ms, void (*done)(void *arg),
+			  void *arg);
 /* Aborts all connections and waits for the threads. Not from a hook. */
 void sc_http_server_free(struct sc_http_server *server);
 /* Reads the TLS files again, for new connections. On failure the old ones stay in use. */
