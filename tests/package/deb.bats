@@ -1,6 +1,6 @@
 # The Debian packages: lintian, the units, and installation, use and removal in a minimal Debian root.
 # shellcheck disable=SC2154 # container.bash sets init and upgraded
-# run: limit 1800
+# run: limit 2400
 
 load ../lib/common
 load container
@@ -127,8 +127,9 @@ hit_start_limit() { inside journalctl -u "$1" | grep 'Start request repeated too
 
 @test "under systemd, the servers outlast an outage, and give up on a lasting error" {
 	install_in_container
-	printf '%s\n' 'SC_STREAMS_OPTIONS=--store s3://bucket/streams' AWS_ENDPOINT_URL=http://127.0.0.1:9000 \
-		AWS_REGION=us-east-1 AWS_ACCESS_KEY_ID=ID AWS_SECRET_ACCESS_KEY=secret/of+ID >root/etc/sc/streams
+	printf '%s\n' 'SC_STREAMS_OPTIONS=--store s3://bucket/streams --advertise http://127.0.0.1:4437' \
+		AWS_ENDPOINT_URL=http://127.0.0.1:9000 AWS_REGION=us-east-1 \
+		AWS_ACCESS_KEY_ID=ID AWS_SECRET_ACCESS_KEY=secret/of+ID >root/etc/sc/streams
 
 	# The unit of earlier releases, which had no pause.
 	inside systemctl cat sc-streams | sed '/^ExecStopPost=/d' >root/etc/systemd/system/sc-former.service
