@@ -171,7 +171,8 @@ chain() {
 	abc
 	run -66 --separate-stderr sub "$url/none"
 	run -66 --separate-stderr pub "$url/none" <<<1
-	run -79 --separate-stderr sub --after 12 "$url/s"
+	prints <(sub --after 11 --until-end --payload "$url/s") sub --after 12 --until-end --payload "$url/s"
+	run -79 --separate-stderr sub --after 13 "$url/s"
 	[[ $stderr == *'400 Bad Request; check that the offset belongs to this stream, or start with --from earliest' ]]
 	run -64 --separate-stderr sub --offset 5 "$url/s"
 	run -64 --separate-stderr sub --to 5 "$url/s"
