@@ -172,7 +172,7 @@ share_downloads = mkdir -p build/$(1)/lib && rm -rf build/$(1)/lib/sc && ln -s "
 THREADED := cli/read-ahead cli/sc-seal-stall cli/replication-serve streams/protocol cli/sc-streams cli/sc-serve cli/sc-pub \
 	unit/net/http/post streams/mixed cli/cluster-shards cli/sc-seal-beside unit/cast/archive cli/pipes cli/sc-sub-blocks unit/history/feed \
 	unit/cast/writer unit/base/thread unit/base/pool cli/parallel-replay unit/log/upkeep unit/net/loop/loop unit/net/http/server unit/net/ws/ws \
-	unit/durable/engine unit/durable/subs/subs unit/sc/streams unit/durable/server/jobs unit/durable/fork_test \
+	unit/durable/engine unit/durable/subs/subs unit/sc/streams unit/sc/bucket unit/durable/server/jobs unit/durable/fork_test \
 	unit/log/remote unit/maintain/schedule cli/sc-serve-levels
 threaded-tests: $(filter $(addprefix $(OUT)/,$(THREADED:=%)),$(UNITS)) $(filter %.so,$(FAULTS))
 

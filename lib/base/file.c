@@ -1,6 +1,7 @@
 /* base/file.c: files and descriptors. */
 #include "base/file.h"
 
+#include <ctype.h>
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -341,4 +342,16 @@ bool sc_file_is_named(int fd)
 	if (statx(fd, "", AT_EMPTY_PATH, STATX_NLINK, &links) == 0 && links.stx_mask & STATX_NLINK)
 		return links.stx_nlink > 0;
 	return fstat(fd, &st) == 0 && st.st_nlink > 0; /* some sandboxes refuse statx */
+}
+
+bool sc_path_is_url(const char *text)
+{
+	const char *end = text;
+
+	if (!isalpha((unsigned char)*text))
+		return false;
+	while (isalnum((unsigned char)*end) || *end == '+' || *end == '-' || *end == '.')
+		end++;
+	return !strncmp(end, "://", 3) || !strncasecmp(text, "file:/", 6) ||
+	       !strncasecmp(text, "ws+unix:", 8);
 }

@@ -73,5 +73,7 @@ int sc_path_base(const char *path, char *ret_name, size_t size);
 /* A server's peer is a descriptor, and the usual limit is for programs that have few: the soft
  * limit becomes the hard one; failing that, fewer are served. */
 void sc_raise_descriptors(void);
+/* Whether TEXT, given as a path, was more likely meant as a URL. */
+bool sc_path_is_url(const char *text);
 
 #endif

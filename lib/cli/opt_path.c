@@ -1,22 +1,10 @@
 /* cli/opt_path.c: refuse URLs where a local path is expected. */
-#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
+#include "base/file.h"
 #include "cli/opt_internal.h"
-
-static bool is_url(const char *text)
-{
-	const char *end = text;
-
-	if (!isalpha((unsigned char)*text))
-		return false;
-	while (isalnum((unsigned char)*end) || *end == '+' || *end == '-' || *end == '.')
-		end++;
-	return !strncmp(end, "://", 3) || !strncasecmp(text, "file:/", 6) ||
-	       !strncasecmp(text, "ws+unix:", 8);
-}
 
 int sc_opt_check_path(const char *what, const char *placeholder, const char *value,
 		      struct sc_err *err)
@@ -30,7 +18,7 @@ int sc_opt_check_path(const char *what, const char *placeholder, const char *val
 		return 0;
 	if (named && *equals == '=')
 		value = equals + 1;
-	if (!is_url(value))
+	if (!sc_path_is_url(value))
 		return 0;
 	/* Credentials and queries may be secret. */
 	shown = strchr(value, '@') ? strcspn(value, ":") + 1 : strcspn(value, "?");

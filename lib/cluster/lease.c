@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "base/jsonw.h"
 #include "json/scan.h"
@@ -29,6 +30,15 @@ int sc_lease_open_store(const char *url, int64_t ttl_ms, struct sc_store **ret_s
 	return sc_store_open(url, &settings, ret_store, err);
 }
 
+static void name_process(struct sc_lease_record *record)
+{
+	char host[HOST_NAME_MAX + 1] = "";
+
+	(void)gethostname(host, sizeof(host) - 1);
+	snprintf(record->process, sizeof(record->process), "process %ld on %s", (long)getpid(),
+		 host);
+}
+
 void sc_lease_init(struct sc_lease *lease, struct sc_store *store, unsigned shard, const char *url,
 		   int64_t ttl_ms)
 {
@@ -38,6 +48,8 @@ void sc_lease_init(struct sc_lease *lease, struct sc_store *store, unsigned shar
 	sc_uuid(lease->own.holder);
 	lease->own.ttl_ms = ttl_ms;
 	lease->own.identifies = true;
+	if (!url[0])
+		name_process(&lease->own);
 }
 
 void sc_lease_set_holder(struct sc_lease *lease, const struct sc_holder *holder)
@@ -79,6 +91,8 @@ static bool parse_record(struct sc_span text, struct sc_lease_record *r)
 		return false;
 	r->identifies = sc_json_get_true(&top, "identifies");
 	r->opened = sc_json_get_true(&top, "opened");
+	if (!sc_json_get_text(&top, "process", r->process, sizeof(r->process)))
+		r->process[0] = 0;
 	return sc_json_get_text(&top, "holder", r->holder, sizeof(r->holder)) &&
 	       sc_json_get_text(&top, "url", r->url, sizeof(r->url)) &&
 	       sc_json_get_u64(&top, "epoch", &r->epoch) &&
@@ -173,10 +187,12 @@ static int write_record(struct sc_lease *lease, bool hold, struct sc_err *err)
 	record.sequence = ++lease->own.sequence;
 	record.opened |= lease->current.opened;
 	if (!hold)
-		record.holder[0] = record.url[0] = 0;
+		record.holder[0] = record.url[0] = record.process[0] = 0;
 	sc_jsonw_object(&w, NULL);
 	sc_jsonw_str(&w, "holder", record.holder);
 	sc_jsonw_str(&w, "url", record.url);
+	if (record.process[0])
+		sc_jsonw_str(&w, "process", record.process);
 	sc_jsonw_i64(&w, "ttl_ms", record.ttl_ms);
 	sc_jsonw_u64(&w, "epoch", record.epoch);
 	sc_jsonw_u64(&w, "sequence", record.sequence);

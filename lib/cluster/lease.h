@@ -27,6 +27,7 @@
 struct sc_lease_record {
 	char holder[SC_UUID_TEXT];   /* "": released */
 	char url[SC_LEASE_URL_SIZE]; /* "": the holder accepts no requests */
+	char process[128];           /* names a holder without a URL to people; may be "" */
 	int64_t ttl_ms;
 	uint64_t epoch;    /* counts claims */
 	uint64_t sequence; /* counts writes, so that no ETag repeats */

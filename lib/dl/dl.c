@@ -2,6 +2,7 @@
 #include "dl/dl.h"
 
 #include <dlfcn.h>
+#include <link.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -21,10 +22,36 @@ bool sc_dl_program_directory(char ret_path[PATH_MAX])
 	return sc_path_parent(program, ret_path) >= 0;
 }
 
+static struct link_map *own_object(void)
+{
+	static const char anchor = 1;
+	void *map = NULL;
+	Dl_info info;
+
+	return dladdr1(&anchor, &info, &map, RTLD_DL_LINKMAP) ? map : NULL;
+}
+
+bool sc_dl_is_static(void)
+{
+	return !own_object();
+}
+
+bool sc_dl_beside_library(const char *name, char ret_file[PATH_MAX])
+{
+	struct link_map *map = own_object();
+	char directory[PATH_MAX];
+
+	/* Unlike l_name, the origin is absolute, and so survives a change of directory. */
+	return map && map->l_name[0] && dlinfo(map, RTLD_DI_ORIGIN, directory) == 0 &&
+	       snprintf(ret_file, PATH_MAX, "%s/%s", directory, name) < PATH_MAX;
+}
+
 static bool find_installed(const char *name, char ret_file[PATH_MAX])
 {
 	char bin[PATH_MAX];
 
+	if (sc_dl_beside_library(name, ret_file) && access(ret_file, F_OK) == 0)
+		return true;
 	return sc_dl_program_directory(bin) &&
 	       snprintf(ret_file, PATH_MAX, "%s/../lib/sc/%s", bin, name) < PATH_MAX &&
 	       access(ret_file, F_OK) == 0;

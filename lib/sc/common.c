@@ -1,8 +1,10 @@
 /* Errors and waiting, shared by the public functions. */
 #include <errno.h>
 #include <poll.h>
+#include <unistd.h>
 
 #include "base/clock.h"
+#include "base/file.h"
 #include "sc/common_internal.h"
 
 static enum sc_error_code public_code(const struct sc_err *err)
@@ -31,6 +33,9 @@ static enum sc_error_code public_code(const struct sc_err *err)
 		return SC_ERROR_PERMISSION;
 	case SC_E_REFUSED:
 		return SC_ERROR_OFFSET;
+	case SC_E_UNAVAILABLE:
+	case SC_E_TIMEOUT:
+		return SC_ERROR_IO;
 	default:
 		return err->code == SC_E_IO || err->errnum ? SC_ERROR_IO : SC_ERROR_OTHER;
 	}
@@ -65,6 +70,19 @@ int sc_api_fail_null(struct sc_error *error, const char *function)
 
 	sc_err_set(&err, SC_E_USAGE, function, "a required argument is NULL or empty");
 	sc_err_next(&err, "see libsc(3)");
+	return sc_api_fail(error, &err);
+}
+
+int sc_api_refuse_url(const char *path, const char *advice, struct sc_error *error)
+{
+	struct sc_err err;
+
+	if (!sc_path_is_url(path) || access(path, F_OK) == 0)
+		return 0;
+	/* What follows the scheme may be secret. */
+	sc_err_set(&err, SC_E_USAGE, "cannot create a directory", "its path is a URL (%.*s:)",
+		   (int)strcspn(path, ":"), path);
+	sc_err_next(&err, "%s", advice);
 	return sc_api_fail(error, &err);
 }
 

@@ -8,14 +8,19 @@ SONAME := libsc.so.0
 # Named after the release, so that installing a later commit replaces the file.
 SHARED := libsc.so.$(basename $(VERSION)).0
 PUBLIC_HEADERS := error.h log.h streams.h
-LIBSC_LIBS := -llmdb -lzstd -lxxhash -lcrypto -lpthread
+LIBSC_LIBS := -llmdb -lzstd -lxxhash -lcrypto -lexpat -lpthread
 EXPORTS = $(shell grep -o 'sc_[a-z0-9_]*' lib/sc/libsc.map)
+BUCKET_EXPORT := sc_streams_open_bucket
+BUCKET_MODULE := $(OUT)/install/lib/sc/libsc-bucket-$(VERSION).so
 INSTALL_PROGRAMS := $(PROGRAMS:%=$(OUT)/install/bin/%)
 INSTALL_LIBRARIES := $(OUT)/install/lib/libsc.a $(OUT)/install/lib/$(SHARED)
 
 # The programs and libsc share these objects. objcopy cannot hide the symbols of an LTO object.
-PIC_MODULES := base json kv crypto log/format log durable/wire durable durable/subs sc
-PIC_OBJECTS := $(call objects_of,$(wildcard $(PIC_MODULES:%=lib/%/*.c)) lib/net/http/sse.c lib/store/place.c)
+PIC_MODULES := base json kv crypto log/format log durable/wire durable durable/subs sc \
+	dl text net/loop store slatedb cluster kv/slate durable/node
+PIC_FILES := cli/meter cli/progress cli/say cli/watchdog cli/words net/address net/listen net/url \
+	net/http/client/httphead net/http/http net/http/libcurl net/http/sse
+PIC_OBJECTS := $(call objects_of,$(wildcard $(PIC_MODULES:%=lib/%/*.c)) $(PIC_FILES:%=lib/%.c))
 PIC := -fPIC -fno-semantic-interposition -ffunction-sections -fdata-sections -fno-lto
 $(PIC_OBJECTS): ALL_CFLAGS += $(PIC)
 $(PIC_OBJECTS): lib/sc/libsc.mk
@@ -33,37 +38,59 @@ $(HOOKLESS): $(OUT)/obj/install/%.o: %.c lib/sc/libsc.mk | $(SYSTEM_CHECKED)
 $(foreach p,$(PROGRAMS),$(eval $(call program_rule,$(OUT)/install/bin/$(p),bin/$(p))))
 $(INSTALL_PROGRAMS): $(HOOKLESS)
 
-# One object with only the code that the exports reach. All its other symbols are local.
+# Each part is one object with only the code that its ROOTS reach. All its other symbols are local.
+# Buckets are a part of their own, so that only a program that opens one needs expat or reads the environment.
+# It is the second member of libsc.a. libsc.so has the loader instead, which loads it as BUCKET_MODULE.
+PART := $(OUT)/obj/install/libsc
+$(PART)-core.o: ROOTS = $(filter-out $(BUCKET_EXPORT),$(EXPORTS))
+$(PART)-bucket.o: ROOTS = $(BUCKET_EXPORT)
+$(PART)-loader.o: ROOTS = sc_api_load_bucket
+# Discarded code leaves its undefined symbols behind, and these would add dependencies to libsc.so.
+LEFTOVERS := --wildcard --strip-unneeded-symbol='XML_*' --strip-unneeded-symbol=__tls_get_addr
 # The hookless objects of other modules would bring in code that is not position-independent.
-LIBSC_HOOKLESS := $(filter $(PIC_MODULES:%=$(OUT)/obj/install/lib/%/%),$(HOOKLESS))
-$(OUT)/obj/install/libsc.o: $(LIBSC_HOOKLESS) $(LIBRARY) lib/sc/libsc.map
+LIBSC_HOOKLESS := $(filter $(OUT)/obj/install/lib/base/%,$(HOOKLESS))
+$(PART)-bucket.o: $(OUT)/obj/install/lib/store/decay.o
+$(PART)-core.o $(PART)-bucket.o $(PART)-loader.o: $(LIBSC_HOOKLESS) $(LIBRARY) lib/sc/libsc.map
 	$(call say,LD,$@)
-	$(Q)$(CC) -r -nostdlib -Wl,--gc-sections,--force-group-allocation $(EXPORTS:%=-u %) -o $@ $(LIBSC_HOOKLESS) $(LIBRARY)
-	$(Q)$(OBJCOPY) $(EXPORTS:%=-G %) $@
+	$(Q)$(CC) -r -nostdlib -Wl,--gc-sections,--force-group-allocation $(ROOTS:%=-u %) -o $@ $(filter %.o,$^) $(LIBRARY)
+	$(Q)$(OBJCOPY) $(LEFTOVERS) --redefine-sym sc_api_load_bucket=$(BUCKET_EXPORT) $(ROOTS:%=-G %) -G $(BUCKET_EXPORT) $@
 
-$(OUT)/install/lib/libsc.a: $(OUT)/obj/install/libsc.o
+$(OUT)/install/lib/libsc.a: $(PART)-core.o $(PART)-bucket.o
 	@mkdir -p $(@D)
+	@rm -f $@
 	$(call say,AR,$@)
-	$(Q)$(AR) rcs $@ $<
+	$(Q)$(AR) rcs $@ $^
 
-$(OUT)/install/lib/$(SHARED): $(OUT)/obj/install/libsc.o
+$(OUT)/install/lib/$(SHARED): $(PART)-core.o $(PART)-loader.o
 	@mkdir -p $(@D)
 	@rm -f $(@D)/$(SONAME).*
 	$(call say,LD,$@)
 	$(Q)$(CC) $(ALL_LDFLAGS) -shared -Wl,-soname,$(SONAME),--version-script,lib/sc/libsc.map,--gc-sections \
-		-o $@ $< $(LIBSC_LIBS)
+		-o $@ $^ $(LIBSC_LIBS)
 
-installable: $(INSTALL_PROGRAMS) $(INSTALL_LIBRARIES)
+$(BUCKET_MODULE): $(PART)-bucket.o
+	@mkdir -p $(@D)
+	@rm -f $(@D)/libsc-bucket-*.so
+	$(call say,LD,$@)
+	$(Q)$(CC) $(ALL_LDFLAGS) -shared -Wl,--gc-sections -o $@ $< $(LIBSC_LIBS)
+
+installable: $(INSTALL_PROGRAMS) $(INSTALL_LIBRARIES) $(BUCKET_MODULE)
 tests: installable
 
 # A directory as sc.pc needs it: relative to the prefix, with its spaces escaped.
 pc_escape = $(subst $() ,\ ,$(1))
 pc_path = $(call pc_escape,$(subst ^,,$(subst ^$(PREFIX)/,$${prefix}/,^$(1))))
 
-install-lib: $(INSTALL_LIBRARIES)
+# The module finds SlateDB in its own directory, through a link unless that is PREFIX/lib/sc.
+MODULE_DIR = $(DESTDIR)$(LIBDIR)/sc
+install-lib: $(INSTALL_LIBRARIES) $(BUCKET_MODULE)
 	install -d "$(DESTDIR)$(LIBDIR)/pkgconfig" "$(DESTDIR)$(INCLUDEDIR)/sc"
 	install -m 644 $(PUBLIC_HEADERS:%=lib/sc/%) "$(DESTDIR)$(INCLUDEDIR)/sc/"
 	install -m 644 $(INSTALL_LIBRARIES) "$(DESTDIR)$(LIBDIR)/"
+	@rm -f "$(MODULE_DIR)"/libsc-bucket-*.so
+	install -D -m 644 -t "$(MODULE_DIR)" $(BUCKET_MODULE)
+	@[ ! -f $(SLATEDB) ] || [ "$(MODULE_DIR)" -ef "$(TO)/lib/sc" ] || \
+		ln -sfr "$(TO)/lib/sc/$(notdir $(SLATEDB))" "$(MODULE_DIR)/"
 	ln -sf $(SHARED) "$(DESTDIR)$(LIBDIR)/$(SONAME)"
 	ln -sf $(SONAME) "$(DESTDIR)$(LIBDIR)/libsc.so"
 	@printf '%s\n' 'prefix=$(call pc_escape,$(PREFIX))' 'libdir=$(call pc_path,$(LIBDIR))' \
@@ -76,6 +103,7 @@ install-lib: $(INSTALL_LIBRARIES)
 uninstall-lib:
 	@rm -f $(foreach f,libsc.a libsc.so $(SONAME) $(SONAME).* pkgconfig/sc.pc,"$(DESTDIR)$(LIBDIR)"/$(f)) \
 		$(foreach f,$(PUBLIC_HEADERS),"$(DESTDIR)$(INCLUDEDIR)/sc/$(f)")
-	@rmdir "$(DESTDIR)$(INCLUDEDIR)/sc" 2>/dev/null || true
+	@rm -f "$(MODULE_DIR)"/libsc-bucket-*.so "$(MODULE_DIR)/$(notdir $(SLATEDB))"
+	@rmdir "$(MODULE_DIR)" "$(DESTDIR)$(INCLUDEDIR)/sc" 2>/dev/null || true
 
 .PHONY: installable install-lib uninstall-lib

@@ -57,6 +57,12 @@ int sc_log_writer_create(const char *path, const char *schema, struct sc_log_wri
 
 	if (!path || !*path || (schema && !*schema) || !ret_writer)
 		return sc_api_fail_null(error, __func__);
+	rc = sc_api_refuse_url(path,
+			       "specify a local path; for a bucket, use sc-log create --store, "
+			       "or streams with sc_streams_open_bucket",
+			       error);
+	if (rc < 0)
+		return rc;
 	rc = sc_log_create(path, &settings, &err);
 	if (rc == SC_E_CANTCREAT && sc_log_exists(path))
 		return sc_api_fail_as(error, SC_ERROR_EXISTS, &err);

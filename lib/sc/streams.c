@@ -2,9 +2,7 @@
 #include "sc/streams.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
-#include <limits.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -12,24 +10,16 @@
 
 #include "base/clock.h"
 #include "base/file.h"
-#include "base/owner.h"
-#include "durable/engine.h"
 #include "sc/common_internal.h"
+#include "sc/store_internal.h"
 
 #define APPEND_MAX (1u << 30) /* the highest --max-body of sc-streams */
 #define YEAR_10000_US INT64_C(253402300800000000)
 
 _Static_assert(SC_DS_OFFSET_TEXT <= SC_STREAMS_OFFSET_SIZE, "offsets must fit the public buffer");
 
-struct sc_streams {
-	struct sc_ds *engine;
-	int lock_fd;
-	pthread_mutex_t mutex; /* guards failure */
-	struct sc_err failure; /* the writer thread's latest, which its responses do not carry */
-};
-
 struct sc_streams_reader {
-	struct sc_ds *engine;
+	struct sc_streams *store;
 	char *path;
 	struct sc_ds_reader position;
 	struct sc_ds_answer response;
@@ -40,73 +30,9 @@ struct sc_streams_reader {
 	char next_offset[SC_DS_OFFSET_TEXT];
 };
 
-static void record_failure(void *arg, const struct sc_err *err)
-{
-	struct sc_streams *store = arg;
-
-	pthread_mutex_lock(&store->mutex);
-	store->failure = *err;
-	pthread_mutex_unlock(&store->mutex);
-}
-
-/* The lock of sc-streams serve: an engine does not wake the readers of another. */
-static int lock_store(struct sc_streams *store, const char *directory, struct sc_err *err)
-{
-	char path[PATH_MAX], model[PATH_MAX];
-
-	snprintf(path, sizeof(path), "%s/serving", directory);
-	snprintf(model, sizeof(model), "%s/streams.mdb", directory);
-	store->lock_fd = sc_owner_open(path, O_RDWR, 0644, model);
-	if (store->lock_fd >= 0 &&
-	    fcntl(store->lock_fd, F_OFD_SETLK, &(struct flock){ .l_type = F_WRLCK }) == 0)
-		return 0;
-	if (errno != EAGAIN) {
-		sc_err_sys(err, SC_E_IO, errno, "cannot lock");
-		return sc_err_on(err, "file", path);
-	}
-	sc_err_set(err, SC_E_BUSY, "cannot open", "a server or another handle has it open");
-	sc_err_on(err, "store", directory);
-	return sc_err_next(err, "stop the server, or share one handle");
-}
-
-int sc_streams_open(const char *directory, struct sc_streams **ret_store, struct sc_error *error)
-{
-	/* Callers block and lend their own memory, so nothing queues up that would need a limit. */
-	struct sc_ds_settings settings = {
-		.stream_inflight_max = UINT64_MAX,
-		.inflight_max = UINT64_MAX,
-		.trouble = record_failure,
-	};
-	struct sc_streams *store;
-	struct sc_err err;
-
-	if (!directory || !*directory || !ret_store)
-		return sc_api_fail_null(error, __func__);
-	store = sc_calloc(1, sizeof(*store));
-	if (!store)
-		return sc_api_fail_errno(error, ENOMEM, "cannot open the store");
-	store->lock_fd = -1;
-	pthread_mutex_init(&store->mutex, NULL);
-	settings.arg = store;
-	if (sc_ds_open(directory, &settings, &store->engine, &err) < 0 ||
-	    lock_store(store, directory, &err) < 0) {
-		sc_streams_close(store);
-		return sc_api_fail(error, &err);
-	}
-	*ret_store = store;
-	return 0;
-}
-
 void sc_streams_close(struct sc_streams *store)
 {
-	if (!store)
-		return;
-	sc_ds_close(store->engine);
-	if (store->lock_fd >= 0) /* a forked child would otherwise keep the lock */
-		fcntl(store->lock_fd, F_OFD_SETLK, &(struct flock){ .l_type = F_UNLCK });
-	sc_close(&store->lock_fd);
-	pthread_mutex_destroy(&store->mutex);
-	free(store);
+	sc_api_store_free(store);
 }
 
 static int reject(struct sc_error *error, enum sc_error_code code, const char *tried,
@@ -158,12 +84,17 @@ static int explain(struct sc_streams *store, const struct sc_ds_call *call, cons
 static int run_call(struct sc_streams *store, const char *path, struct sc_ds_call *call,
 		    const char *tried, char *ret_offset, struct sc_error *error)
 {
+	struct sc_err err;
 	int rc;
 
 	call->request.path = sc_span_str(path);
 	sc_ds_answer_init(&call->answer);
-	sc_ds_call(store->engine, call);
-	rc = call->answer.status < 300 ? call->answer.status : explain(store, call, tried, error);
+	if (store->backend->call(store->state, call, &err) < 0)
+		rc = sc_api_fail(error, &err);
+	else if (call->answer.status >= 300)
+		rc = explain(store, call, tried, error);
+	else
+		rc = call->answer.status;
 	if (rc > 0 && ret_offset)
 		sc_ds_offset_format(call->answer.next, ret_offset);
 	sc_ds_answer_done(&call->answer);
@@ -183,8 +114,10 @@ static int look_up(struct sc_streams *store, const char *path, const char *tried
 {
 	struct sc_err err;
 
-	if (sc_ds_head(store->engine, sc_span_str(path), response, &err) < 0)
+	if (store->backend->head(store->state, sc_span_str(path), response, &err) < 0)
 		return sc_api_fail(error, &err);
+	if (response->status == 503) /* a fork from another shard is still being copied */
+		return reject(error, SC_ERROR_BUSY, tried, path, response->error);
 	if (response->status >= 300)
 		return reject(error, SC_ERROR_NOT_FOUND, tried, path, response->error);
 	return 0;
@@ -395,6 +328,7 @@ void sc_streams_info_free(struct sc_streams_info *info)
 }
 
 struct listing {
+	struct sc_streams *store;
 	sc_streams_visitor visit;
 	void *arg;
 };
@@ -404,6 +338,8 @@ static int visit_stream(void *arg, const struct sc_ds_stream *stream)
 	const struct listing *listing = arg;
 	char path[SC_DS_PATH_MAX + 1];
 
+	if (listing->store->backend->check(listing->store->state, NULL) < 0)
+		return 1; /* the backend then reports the error */
 	(void)sc_span_copy(path, sizeof(path), stream->path);
 	return listing->visit(listing->arg, path) != 0;
 }
@@ -411,13 +347,13 @@ static int visit_stream(void *arg, const struct sc_ds_stream *stream)
 int sc_streams_list(struct sc_streams *store, const char *prefix, sc_streams_visitor visit,
 		    void *arg, struct sc_error *error)
 {
-	struct listing listing = { visit, arg };
+	struct listing listing = { store, visit, arg };
 	struct sc_err err;
 	int rc;
 
 	if (!store || !prefix || !visit)
 		return sc_api_fail_null(error, __func__);
-	rc = sc_ds_list(store->engine, sc_span_str(prefix), visit_stream, &listing, &err);
+	rc = store->backend->list(store->state, sc_span_str(prefix), visit_stream, &listing, &err);
 	return rc < 0 ? sc_api_fail(error, &err) : rc;
 }
 
@@ -429,12 +365,15 @@ static int fetch(struct sc_streams_reader *reader, const char *from, struct sc_e
 		.path = sc_span_str(reader->path),
 		.query = { .offset = sc_span_str(from), .live = SC_SPAN("long-poll") },
 	};
+	const struct sc_streams *store = reader->store;
 	struct sc_ds_answer *response = &reader->response;
 	struct sc_ds_reader position = reader->position; /* a failed read must not advance it */
 	struct sc_err err;
 
-	if (sc_ds_read(reader->engine, &request, &position, false, response, &err) < 0)
+	if (store->backend->read(store->state, &request, &position, response, &err) < 0)
 		return sc_api_fail(error, &err);
+	if (response->status == 503)
+		return reject(error, SC_ERROR_BUSY, "cannot read", reader->path, response->error);
 	if (response->status >= 300)
 		return reject(error, response->status == 404 ? SC_ERROR_NOT_FOUND : SC_ERROR_OFFSET,
 			      "cannot read", reader->path, response->error);
@@ -463,7 +402,7 @@ int sc_streams_reader_open(struct sc_streams *store, const char *path, const cha
 	if (!reader)
 		return sc_api_fail_errno(error, ENOMEM, "cannot read the stream");
 	*reader = (struct sc_streams_reader){
-		.engine = store->engine,
+		.store = store,
 		.path = sc_span_dup(sc_span_str(path)),
 		.waiter = { .woken = wake, .arg = reader },
 		.event_fd = -1,
@@ -492,16 +431,26 @@ int sc_streams_reader_fd(struct sc_streams_reader *reader, struct sc_error *erro
 	return reader->event_fd;
 }
 
+static void stop_waiting(struct sc_streams_reader *reader)
+{
+	const struct sc_streams *store = reader->store;
+
+	if (reader->event_fd >= 0)
+		store->backend->unwait(store->state, sc_span_str(reader->path), &reader->waiter);
+}
+
 /* Leaves the descriptor readable, or a waiter registered that will make it so. */
 static int rearm(struct sc_streams_reader *reader, struct sc_error *error)
 {
+	const struct sc_streams *store = reader->store;
 	struct sc_err err;
 	eventfd_t count;
 	int rc;
 
-	sc_ds_unwait(reader->engine, &reader->waiter);
+	stop_waiting(reader);
 	eventfd_read(reader->event_fd, &count);
-	rc = sc_ds_wait(reader->engine, &reader->position, &reader->waiter, &err);
+	rc = store->backend->wait(store->state, sc_span_str(reader->path), &reader->position,
+				  &reader->waiter, &err);
 	if (rc != 0)
 		eventfd_write(reader->event_fd, 1);
 	return rc < 0 ? sc_api_fail(error, &err) : 0;
@@ -533,11 +482,15 @@ static int wait_for_chunk(struct sc_streams_reader *reader, int timeout_ms, stru
 int sc_streams_reader_next(struct sc_streams_reader *reader, int timeout_ms,
 			   const struct sc_streams_chunk **ret_chunk, struct sc_error *error)
 {
+	struct sc_err err;
 	int rc;
 
 	if (!reader || !ret_chunk)
 		return sc_api_fail_null(error, __func__);
 	rc = reader->pending ? 1 : wait_for_chunk(reader, timeout_ms, error);
+	/* A lease may have expired during the wait, or since a pending chunk was read. */
+	if (rc >= 0 && reader->store->backend->check(reader->store->state, &err) < 0)
+		return sc_api_fail(error, &err);
 	if (rc <= 0)
 		return rc;
 	sc_ds_offset_format(reader->response.next, reader->next_offset);
@@ -558,7 +511,7 @@ void sc_streams_reader_close(struct sc_streams_reader *reader)
 {
 	if (!reader)
 		return;
-	sc_ds_unwait(reader->engine, &reader->waiter);
+	stop_waiting(reader);
 	sc_close(&reader->event_fd);
 	sc_ds_answer_done(&reader->response);
 	free(reader->path);

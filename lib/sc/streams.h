@@ -7,7 +7,7 @@
  * Threads    Any number of threads may share a store; one thread at a time for each reader. Handles
  *            do not survive fork(2).
  *
- * Every change is on disk when its function returns.
+ * Every change is on disk, or in the bucket, when its function returns.
  */
 #ifndef SC_SC_STREAMS_H
 #define SC_SC_STREAMS_H
@@ -31,6 +31,21 @@ struct sc_streams_reader;
 
 /* Creates the store if necessary. SC_ERROR_BUSY if another handle or a server has it open. */
 int sc_streams_open(const char *directory, struct sc_streams **ret_store, struct sc_error *error);
+
+/* 0 selects a member's default. */
+struct sc_streams_bucket_options {
+	uint32_t shards;             /* the store's count, or 1 for a new store */
+	uint32_t lease_ttl_ms;       /* 15 s */
+	uint32_t commit_interval_ms; /* none */
+	uint64_t cache_bytes;        /* 1 GiB */
+};
+
+/* Opens or creates the store at URL, s3://BUCKET/PREFIX, and takes the leases of all its shards.
+ * SC_ERROR_BUSY if another process owns one. After a lost lease, calls fail with SC_ERROR_IO until
+ * the store is closed and opened again. OPTIONS may be NULL. */
+int sc_streams_open_bucket(const char *url, const char *cache_directory,
+			   const struct sc_streams_bucket_options *options,
+			   struct sc_streams **ret_store, struct sc_error *error);
 void sc_streams_close(struct sc_streams *store); /* accepts NULL */
 
 /* PATH is a URL path such as "/v1/stream/orders". A NULL CONTENT_TYPE is application/octet-stream.

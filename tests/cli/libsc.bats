@@ -52,7 +52,7 @@ prototypes() { tr -d ' \t\n' | grep -oE '(int|void)sc_\w+\([^)]*\);' | sort; }
 
 @test "each header compiles alone as C99, and C++ programs link" {
 	cc -std=c99 "${strict[@]}" -I"$prefix/include" -fsyntax-only -x c "$prefix"/include/sc/*.h
-	for name in log streams; do
+	for name in log streams bucket; do
 		c++ -std=c++11 "${strict[@]}" -x c++ "$examples/$name.c" "${shared[@]}"
 	done
 }
@@ -88,6 +88,45 @@ prototypes() { tr -d ' \t\n' | grep -oE '(int|void)sc_\w+\([^)]*\);' | sort; }
 	[[ $(curl -fsS "http://127.0.0.1:$port/v1/stream/orders") == "$output" ]]
 	run -1 ./streams store
 	[[ $output == *'has it open'* ]]
+}
+
+@test "no directory is created from a URL, but an existing one opens" {
+	example streams
+	example log
+	run -1 ./streams s3://user:secret@bucket/x
+	[[ $output == *sc_streams_open_bucket* && $output != *secret* ]]
+	run -1 ./log s3://bucket/t '{"price":1}'
+	[[ $output == *'sc-log create --store'* && ! -e s3: ]]
+	./streams ./s3://bucket/x
+	./log ./s3://bucket/t '{"price":1}'
+	[[ $(./streams s3://bucket/x) == '[{"item":"tea"}]' ]]
+	[[ $(./log s3://bucket/t '{"price":2}') == *'[2,{"price":2}]' ]]
+}
+
+@test "the bucket example finds the installed SlateDB, and a directory needs neither that nor the module" {
+	example bucket
+	mkdir store
+	[[ $(env -i ./bucket "file://$PWD/store" cache <<<one) == one ]]
+
+	make -s -C "$SC_ROOT" OUT="$SC_BUILD" install-lib PREFIX="$prefix" LIBDIR="$PWD/lib64" >/dev/null
+	[[ $(env -i LD_LIBRARY_PATH=lib64 ./bucket "file://$PWD/store" cache </dev/null) == one ]]
+	rm -r lib64/sc
+	LD_LIBRARY_PATH=lib64 run -1 ./bucket "file://$PWD/store" cache </dev/null
+	[[ $output == *'lib64/sc/libsc-bucket-'* ]]
+	example streams
+	env -i LD_LIBRARY_PATH=lib64 ./streams local
+}
+
+@test "with the static library, only a bucket needs expat and a dynamic C library" {
+	released=(-I"$prefix/include" "$prefix/lib/libsc.a" -llmdb -lzstd -lxxhash -lcrypto -lpthread)
+	cc -static -o streams "$examples/streams.c" "${released[@]}"
+	env -i ./streams local
+	mkdir store
+	cc -static -o bucket "$examples/bucket.c" "${released[@]}" -lexpat
+	run -1 ./bucket "file://$PWD/store" cache <<<one
+	[[ $output == *'link it without -static' ]]
+	cc -o bucket "$examples/bucket.c" "${released[@]}" -lexpat
+	[[ $(SC_SLATEDB=$prefix/lib/sc/libslatedb_uniffi.so ./bucket "file://$PWD/store" cache <<<one) == one ]]
 }
 
 @test "the static library links with a program that defines every internal name" {

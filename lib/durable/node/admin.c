@@ -100,7 +100,8 @@ static int attempt(struct admin *a, const struct sc_ds_shard_status *status, str
 		return call_owner(a, status, err);
 	}
 	sc_err_set(err, SC_E_UNAVAILABLE, "cannot write to", "%s",
-		   status->problem ? status->problem : "another command holds its lease");
+		   status->problem ? status->problem
+				   : "another command or a libsc program holds its lease");
 	return sc_err_on(err, "store", a->o->store);
 }
 

@@ -53,6 +53,13 @@ bool sc_ds_forks_place(const struct sc_ds_node *node, const struct sc_ds_fork_qu
 	return true;
 }
 
+bool sc_ds_forks_crosses(const struct sc_ds_node *node, unsigned shard,
+			 const struct sc_ds_request *request)
+{
+	return request->method == SC_DS_PUT && sc_ds_path_valid(request->forked_from) &&
+	       sc_ds_node_place(node, request->forked_from) != shard;
+}
+
 static bool is_pointless(void *arg)
 {
 	const struct session *s = arg;

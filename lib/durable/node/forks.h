@@ -35,6 +35,9 @@ void sc_ds_forks_stop(struct sc_ds_forks *forks);
 /* The shard that answers QUERY. False if the store has no such shard. */
 bool sc_ds_forks_place(const struct sc_ds_node *node, const struct sc_ds_fork_query *query,
 		       unsigned *ret_shard);
+/* Whether REQUEST, for a stream of SHARD, creates a fork whose source is in another shard. */
+bool sc_ds_forks_crosses(const struct sc_ds_node *node, unsigned shard,
+			 const struct sc_ds_request *request);
 /* These are sc_ds_fork_create and sc_ds_fork_settle. */
 void sc_ds_forks_create(struct sc_ds_forks *forks, unsigned shard, struct sc_ds *ds,
 			const struct sc_ds_request *request, struct sc_ds_answer *answer);

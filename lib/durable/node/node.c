@@ -34,6 +34,20 @@ static int check_only_shard(const struct sc_bucket *b, struct sc_err *err)
 	return rc == SC_E_DATA || rc == SC_E_NOLOG ? rc : 0;
 }
 
+/* The descriptor's own advice is for a command line. */
+static int advise_application(const struct sc_bucket *b, struct sc_err *err)
+{
+	struct sc_descriptor stored = { .kind = b->descriptor.kind };
+
+	if (sc_descriptor_read(b->store, &stored, NULL) < 0 ||
+	    stored.shards == b->descriptor.shards)
+		return SC_E_CONFIG;
+	if (err)
+		err->code = SC_E_USAGE;
+	sc_err_next(err, "set shards to 0; a store's shard count cannot be changed");
+	return SC_E_USAGE;
+}
+
 static int join_as_server(const struct sc_ds_node_options *o, struct sc_bucket *b,
 			  struct sc_err *err)
 {
@@ -41,6 +55,8 @@ static int join_as_server(const struct sc_ds_node_options *o, struct sc_bucket *
 
 	if (rc == 0)
 		rc = sc_descriptor_ensure(b->store, &b->descriptor, err);
+	if (rc == SC_E_CONFIG && o->embedded && o->shards)
+		return advise_application(b, err);
 	if (rc == 1 && o->shards > 1)
 		o->say(SC_NOTICE, NULL, "created store '%s' with %u shards", o->store, o->shards);
 	else if (rc == 1)
@@ -82,11 +98,13 @@ static int open_shards(struct sc_ds_node *node, struct sc_err *err)
 	};
 	int rc = 0;
 
-	if (options.shards == 1 || !node->o.directory)
+	if (!node->o.embedded && (options.shards == 1 || !node->o.directory))
 		return sc_ds_shard_open(node, sc_ds_node_place(node, node->o.path), false, err);
 	for (unsigned i = 0; rc == 0 && i < options.shards; i++)
 		rc = sc_ds_shard_open(node, i, true, err);
-	return rc < 0 ? rc : sc_balancer_open(&options, &node->balancer, err);
+	if (rc < 0 || node->o.embedded)
+		return rc;
+	return sc_balancer_open(&options, &node->balancer, err);
 }
 
 int sc_ds_node_open(const struct sc_ds_node_options *options, struct sc_ds_node **ret_node,
@@ -193,7 +211,7 @@ void sc_ds_node_shard_status(struct sc_ds_node *node, unsigned shard,
 		sc_balancer_status(node->balancer, &balancer);
 		t->unreachable = balancer.unreachable && t->role != SC_TENURE_OWNER;
 	}
-	if (strcmp(t->record.url, node->o.advertise) != 0 && !t->rolled_back)
+	if (strcmp(t->record.url, node->o.advertise) != 0 && !t->rolled_back && !node->o.embedded)
 		snprintf(s.owner, sizeof(s.owner), "%s", t->record.url);
 	if (t->rolled_back || t->store_gone)
 		s.problem = "the store was deleted, restored or replaced";

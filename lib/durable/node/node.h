@@ -32,10 +32,13 @@ struct sc_ds_node_options {
 	uint64_t cache_bytes; /* these two as in slatedb/settings.h; the shards share the cache */
 	int64_t commit_interval_ms;
 	bool subscriptions; /* enable them, with the store's keys; requires one shard */
+	bool embedded;      /* durable/node/embedded.c starts it, and claims every shard */
 	struct sc_ds_settings engine;
 	bool (*stop)(void *arg); /* true cancels sc_ds_node_open; may be NULL */
 	void *stop_arg;
 	void (*say)(enum sc_level level, const char *fields, const char *format, ...);
+	void (*warn)(void *arg, const struct sc_err *err); /* if set, it gets the errors, not `say` */
+	void *warn_arg;
 };
 
 /* Called in each shard's own thread, in pairs. Either may be NULL. */

@@ -35,6 +35,10 @@ static void warn_with_prefix(struct sc_ds_node *node, const char *prefix, const 
 	char line[1024];
 	unsigned omitted;
 
+	if (node->o.warn) {
+		node->o.warn(node->o.warn_arg, err);
+		return;
+	}
 	if (!may_warn(node)) {
 		node->omitted_warnings++;
 		return;
@@ -70,6 +74,9 @@ static void report_holder(void *arg, const struct sc_lease_record *before,
 	struct sc_ds_node *node = shard->node;
 	bool same_url = strcmp(now->url, node->o.advertise) == 0;
 
+	if (now->process[0] && now->epoch != before->epoch && node->o.directory)
+		node->o.say(SC_NOTICE, NULL, "shard %u: the owner is %s, which accepts no requests",
+			    shard->number, now->process);
 	if (!now->url[0] || !node->o.directory || (same_url && !may_warn(node)))
 		return;
 	if (now->epoch != before->epoch && same_url)

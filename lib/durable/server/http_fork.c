@@ -58,8 +58,7 @@ bool sc_ds_conn_write_shard(struct sc_ds_conn *conn)
 {
 	const struct sc_ds_request *request = &conn->call.request;
 
-	if (request->method == SC_DS_PUT && sc_ds_path_valid(request->forked_from) &&
-	    sc_ds_node_place(conn->worker->http->o.node, request->forked_from) != conn->shard)
+	if (sc_ds_forks_crosses(conn->worker->http->o.node, conn->shard, request))
 		return start(conn, run_create);
 	if (request->method == SC_DS_DELETE)
 		sc_ds_fork_watch_delete(&conn->call);
