@@ -22,9 +22,9 @@ import damage
 import files
 from appender import Appender
 from audit import audit
-from causes import FOREIGN, JUSTIFIED_BY, LACKING, of_archive, owns_archive
+from causes import LACKING, of_archive, owns_archive
 from judges import perform
-from shell import VALUED, Command, Result, describe
+from shell import VALUED, Command, Result
 from state import Log, World
 
 ONCE = ("--take-over", "--accept-loss", "--new-archive", "--move-archive")
@@ -354,7 +354,7 @@ def take(r: Refusal, way: Way, tried: set[str]) -> Refusal | None:
             world.fault("advice", f"{r.command} advised '{way.text}', but {stopped.command} failed with {stopped.result}")
         return r
     if stopped:
-        if stopped.result.error.get("why") == "ahead":
+        if stopped.result.error.get("why") == "ahead" and untried_ways(stopped, tried):
             tried.discard(way.text)  # it applies again once the replica has caught up
         resolve(stopped, tried)
         if stopped.command.name == "sc-log restore" and stopped.rest and not world.faults:
@@ -369,39 +369,15 @@ def take(r: Refusal, way: Way, tried: set[str]) -> Refusal | None:
         return None  # the log is gone, or is no longer a replica
     result = perform(world, command)
     remaining = Refusal(world, command, result) if result.refused else None
-    if remaining and has_met_later_damage(remaining, r):
-        tried.discard(way.text)
-    elif remaining and remaining.kind == r.kind and way.certain and not stopped and not has_learnt_of_loss(remaining, r):
+    if remaining and remaining.kind == r.kind and way.certain and not stopped:
         world.fault("advice", f"{r.command} advised '{way.text}', and is refused again with {result}")
     return remaining
-
-
-def has_met_later_damage(second: Refusal, first: Refusal) -> bool:
-    """A trim stops at the first object that it cannot read. Once that is repaired, the advice applies to the next."""
-    offset, repaired = second.result.error.get("first", 0), first.result.error.get("last")
-    if second.command.name != "sc-log trim" or not second.archive or not repaired or offset <= repaired:
-        return False
-    return any(row.offset == offset for row in second.world.archive(second.archive).unreadable)
-
-
-def has_learnt_of_loss(second: Refusal, first: Refusal) -> bool:
-    """Only sc-seal finds that the archive lacks the hole of a partial restore too. A trim then has other advice."""
-    was_uncompared = "have not been compared" in first.result.error.get("reason", "")
-    return was_uncompared and "given up as lost" in second.result.error.get("next", "")
 
 
 def has_restored_rows(r: Refusal) -> bool:
     """A restore has copied a backup, and only its takeover of the archive was refused."""
     backup = r.command.options.get("--backup")
     return bool(backup and r.log and r.result.error.get("why")) and r.log.path == r.command.path != os.path.relpath(backup)
-
-
-def could_not_see_archive(r: Refusal) -> bool:
-    """The command does not use the archive, or stopped at the log's settings or at its record of the archive."""
-    if r.command.name == "sc-log backup":
-        return True
-    incident = r.world.incident
-    return bool(incident) and incident.kind in ("settings", "record") and incident.stops_writers
 
 
 def archive_causes(r: Refusal) -> set[str]:
@@ -412,59 +388,38 @@ def is_referred_to_owner(r: Refusal) -> bool:
     return "archive's owner" in r.result.error.get("next", "")
 
 
-def was_reported_beside(second: Refusal, first: Refusal) -> bool:
-    """The FIRST command printed two errors, and the SECOND is the other one, about the file that is damaged in this step."""
-    incident, error = first.world.incident, second.result.error
-    names_file = bool(incident) and incident.damage.path in error.get("object", "")
-    return names_file and second.kind != first.kind and describe(error) in map(describe, first.result.messages)
-
-
 def is_unrelated(second: Refusal, first: Refusal) -> bool:
-    """Advice need not foresee a full disk, lost rows, a replica's lag or store, a move's missing source, or retention.
+    """Advice need not foresee another accident, lost rows, a replica's lag, or retention.
 
     It may end with status 1. The judges still require a cause for the SECOND refusal, and its own advice must work.
     """
     why = second.result.error.get("why")
     added = second.command.options.keys() - first.command.options.keys()
-    if has_crashed_on_index(second):
-        return not has_crashed_on_index(first)  # the refused command did not write to the damaged page
-    if why == "archive_missing" and "--move-archive" in added:
+    if not first.world.is_exact or "follow its advice" in first.result.error.get("next", ""):
         return True
-    if why == "diverged" and "--move-archive" in added and first.archive and os.path.dirname(first.archive) != first.places[0]:
-        return True  # the refused command did not look at the recorded archive, which is the source of a move
-    if why == "diverged" and "--move-archive" in added and first.command.has("--drop-unarchived"):
-        return second.kind != first.kind  # the refused command deleted the rows at the fork after it had chosen its advice
-    if second.command.name == "sc-seal" and why in ("outdated_limits", "unarchived"):
-        return second.kind != first.kind  # it has done what was advised, and only the retention after that is refused
-    if "follow its advice" in first.result.error.get("next", "") or was_reported_beside(second, first):
-        return True
-    if second.command.name == "sc-log trim" and "cannot be counted" in first.result.error.get("reason", ""):
-        return second.kind != first.kind  # a trim checks its offset before it opens the archive
-    if why in FOREIGN and could_not_see_archive(first) and JUSTIFIED_BY[why] & archive_causes(second):
-        return second.kind != first.kind
-    if "--store" in added and second.command.name in ("sc-log replicate", "sc-log migrate"):
-        return second.kind != first.kind  # only replication finds out whether a replica can catch up with its store
-    if why == "retired" and second.command.has("--pairs"):
-        return True  # the restored log is retired, and only the operator can decide to revive it
-    if why == "diverged" and first.kind[1] == "archive_other" and "--take-over" in added:
-        return True  # the rows of an archive of another epoch are first compared by the takeover
     if why in ("damaged", "lost") and is_referred_to_owner(first) and not is_referred_to_owner(second):
         return True  # only the owner finds out that no copy is left, and it has advice of its own
     if why in ("damaged", "lost") and second.command.has("--take-over") and second.command.path != first.command.path:
         return True  # a new replica lacks some of the rows too, and as the owner only it can give them up
     if why == "ahead" and first.log and first.log.store and added & {"--move-archive", "--take-over"}:
         return True
-    if second.command.name == "sc-log restore" and second.result.status == 65 and not second.command.has("--partial"):
-        return True  # a hole in the archive
-    if second.command.name == "sc-log attach" and "last" in second.result.error:
-        return True  # damaged rows, which the refused command did not read
-    return second.kind != first.kind and (second.result.status in (1, 74) or why in LACKING | {"damaged", "evicted"})
+    if second.kind == first.kind:
+        return False
+    if second.command.name == "sc-seal" and why in ("outdated_limits", "unarchived"):
+        return True  # it has done what was advised, and only the retention after that is refused
+    if "--store" in added and second.command.name in ("sc-log replicate", "sc-log migrate"):
+        return True  # only replication finds out whether a replica can catch up with its store
+    return second.result.status in (1, 74) or why in LACKING | {"damaged", "evicted", "retired"}
+
+
+def untried_ways(r: Refusal, tried: set[str]) -> list[Way]:
+    return [way for way in ways_out(r) if way.text not in tried] if len(tried) < ROUNDS_MAX else []
 
 
 def resolve(r: Refusal | None, tried: set[str]) -> None:
     while r and not r.world.faults:
-        ways = [way for way in ways_out(r) if way.text not in tried]
-        if not ways or len(tried) >= ROUNDS_MAX:
+        ways = untried_ways(r, tried)
+        if not ways:
             outcome = "and its advice does not help" if ways_out(r) else "without advice that the model can follow"
             r.world.fault("advice", f"{r.command} is refused, {outcome}; {r.result}")
             return

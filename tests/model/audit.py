@@ -23,8 +23,6 @@ class View:
     at_hand: set[Row]  # it can reach an intact copy of these
     lost: set[Row]  # damage has left these without a copy
     excused: bool  # it may fail for another reason
-    damaged: bool  # it needs the other copy of some rows
-    gone: list[tuple[int, int]]  # the first and last offsets of the archive's listed objects that are missing
 
 
 def audit(world: World) -> None:
@@ -69,12 +67,12 @@ def audit_output(world: World, command: str, result: Result, rows: list[Row | No
             world.fault("hidden", f"{command} skipped the rows {spans(skipped)} with status 0")
     elif world.incident and world.incident.stops_readers:
         pass
+    elif result.status < 0 or result.status == 70:
+        world.fault("crash", f"{command} failed with {result}")
     elif view.excused or view.lost:
         return True
-    elif view.damaged or world.incident:
-        world.fault("unreadable", f"{command} failed, although every row has an intact copy; {result}")
     else:
-        world.fault("no-cause", f"{command} failed, and the model finds nothing wrong; {result}")
+        world.fault("unreadable", f"{command} failed, although every row has an intact copy; {result}")
     return False
 
 
@@ -84,37 +82,16 @@ def audit_reader(world: World, command: str, view: View, log: Log | None = None)
     view.history = log.history if log else view.history
     if not audit_output(world, command, result, rows, view):
         return
-    named = named_offsets(world, command, result, view)
+    named = range(result.error.get("first", 0), result.error.get("last", 0) + 1)
     if not view.excused and not any(row.offset in named for row in view.lost):
-        world.fault("silent", f"{command} did not name the lost rows {spans(view.lost)}; {result}")
-    if log:
+        world.fault("unnamed", f"{command} did not name the lost rows {spans(view.lost)}; {result}")
+    if log and world.is_exact:
         findings.audit_named(world, log, result)
     audit_advice(world, command, result, view.at_hand & set(view.history))  # a replica may lag behind its archive
     unread = view.owed & view.at_hand - set(rows)
     for wanted, run in itertools.groupby(view.history, unread.__contains__):
-        for part in split_at_unproven_gaps(list(run), view) if wanted else []:
-            audit_range(world, command, part, log)
-
-
-def named_offsets(world: World, command: str, result: Result, view: View) -> range:
-    """The offsets that the error calls missing. After an offset gap within a missing object, those of the next error."""
-    named = range(result.error.get("first", 0), result.error.get("last", 0) + 1)
-    is_in_missing_object = any(first <= named.start and named.stop <= last for first, last in view.gone)
-    if is_in_missing_object and not any(row.offset in named for row in view.history):
-        later = world.shell.query(f"{command} --from {named.stop}")
-        if later.error.get("last", 0) >= named.stop:
-            return named_offsets(world, command, later, view)
-    return named
-
-
-def split_at_unproven_gaps(rows: list[Row], view: View) -> list[list[Row]]:
-    """A reader stops at an offset gap within a missing object, even if older objects have the rows on both sides."""
-    parts = [[rows[0]]]
-    for before, row in itertools.pairwise(rows):
-        if row.offset > before.offset + 1 and any(first <= before.offset and row.offset <= last for first, last in view.gone):
-            parts.append([])
-        parts[-1].append(row)
-    return parts
+        if wanted:
+            audit_range(world, command, list(run), log)
 
 
 def audit_advice(world: World, command: str, result: Result, at_hand: set[Row]) -> None:
@@ -129,7 +106,8 @@ def audit_range(world: World, command: str, rows: list[Row], log: Log | None) ->
     command += f" --from {rows[0].offset} --to {rows[-1].offset}"
     result, printed = read(world, command, log)
     if printed != rows:
-        world.fault("unreadable", f"{command} did not print these rows, which are intact; {result}")
+        rule = "foreign" if printed != [row for row in rows if row in printed] else "unreadable" if result.status else "hidden"
+        world.fault(rule, f"{command} did not print exactly these rows, which are intact; {result}")
 
 
 def view_of_log(world: World, log: Log) -> View:
@@ -143,7 +121,7 @@ def view_of_log(world: World, log: Log) -> View:
     foreign = found.binding & FOREIGN or log.store and found.all & (causes.ELSEWHERE | {"diverged"})
     is_earlier = found.all & {"archive_older", "taken_over"} and archive.epoch < local.epoch
     foreign = foreign or is_earlier  # it may be of another timeline
-    at_hand = local.rows - log.unindexed | (set() if foreign else archive.rows)
+    at_hand = local.rows | (set() if foreign else archive.rows)
     absent, damaged = set(log.history) - at_hand, causes.damaged_rows(world, log)
     lost = absent & (damaged | archive.unreadable)
     excused = absent & (log.owed | log.archiving.dropped) - lost or causes.has_hole(log.history, at_hand | lost)
@@ -152,14 +130,13 @@ def view_of_log(world: World, log: Log) -> View:
     excused = excused or needs_archive and (foreign or found.all - explained - {"taken_over"})
     excused = excused or world.incident and world.incident.kind == "journal"  # it cannot know which offsets had rows
     owed = log.owed | local.rows & set(log.history)
-    return View(log.history, owed, at_hand, lost, bool(excused), bool(damaged or archive.damaged or archive.absent), archive.gone)
+    return View(log.history, owed, at_hand, lost, bool(excused))
 
 
 def view_of_archive(archive: files.ArchiveFiles) -> View:
-    history, present = timeline(archive.tip), archive.rows | archive.unreadable
-    given_up = any(row.abandoned and row not in present and row.offset >= archive.floor for row in history)
-    lost = archive.unreadable | archive.unsent
-    return View(history, present, archive.rows, lost, given_up or causes.has_hole(history, present), False, archive.gone)
+    history, owed = timeline(archive.tip), causes.expected_rows(archive)
+    given_up = any(row.abandoned and row not in owed and row.offset >= archive.floor for row in history)
+    return View(history, owed, archive.rows, owed - archive.rows | archive.unsent, given_up or causes.has_hole(history, owed))
 
 
 def audit_rows(world: World, log: Log) -> None:
@@ -229,7 +206,6 @@ def audit_check(world: World, log: Log) -> None:
     archive = world.archive(log.archive)
     failed = failed and failed - ({"clock"} if log.clock.in_doubt else set()) - ({"capture"} if world.capture_failed else set())
     failed = failed and failed - ({"maintenance"} if log.failed_jobs else set())
-    failed = failed and failed - ({"damage", "lost"} if "repairing" in log.failed_jobs else set())
     failed = failed and failed - findings.awaits_verification(world, log, report)
     observes = log.store and archive.owner != local.owner
     doubts = found.all - ({"taken_over", "ahead"} if observes else set())
@@ -237,16 +213,8 @@ def audit_check(world: World, log: Log) -> None:
     doubts = doubts or world.incident or archive.stream == log.stream and archive.limits.tiers != local.limits.tiers
     if log.saw_other_limits and files.on_s3(archive.path) and "other retention limits" in said:
         failed = failed and failed - {"archive"}  # the check makes no request, so it cannot see that they have changed
-    missed_takeover = observes and files.on_s3(archive.path) and local.known_epoch < archive.epoch
-    missed_acceptance = observes and log.archiving.accepted - log.known_accepted
-    is_outdated = missed_acceptance or missed_takeover and "lost" in files.load(f"{log.path}/archive.json")
-    if is_outdated and "the archive has lost rows" in said:
-        failed = failed and failed - {"archive", "lost"}  # only its own sc-seal learns that they were put back or given up
-    unsent = archive.unsent | {row for row in log.archiving.dropped if observes and not archive.covers(row)}
-    if any(f"the archive has lost rows at offsets {row.offset} to" in said for row in unsent):
-        failed = failed and failed - {"archive", "lost"}  # its owner could not upload them, and a replica may lag behind them
     doubts = doubts or "lost" in files.load(f"{log.path}/archive-shared.json")  # until the owner leads again
-    if doubts or causes.is_damaged(world, log) or causes.is_forked(log) or log.store and log.store.replaced:
+    if doubts or not world.is_exact or causes.is_damaged(world, log) or log.store and log.store.replaced:
         return
     if failed:
         world.fault("check-alarm", f"{said}, and the model finds nothing wrong")
@@ -255,9 +223,7 @@ def audit_check(world: World, log: Log) -> None:
     replaced = observes and local.epoch  # it counts the rows that it shipped until its next sc-seal
     unarchived -= log.archiving.accepted if log.store else set()
     unarchived -= findings.named_rows(log, said, "lost rows at ")  # it reports those as lost instead
-    # The store learns of a new archive when its owner leads, and never of a second one that an old copy began in the same epoch.
-    is_second = local.shared_epoch == archive.epoch and local.shared_owner != archive.owner
-    if observes and (local.shared_epoch < archive.epoch or is_second and files.on_s3(archive.path)):
+    if observes and local.shared_epoch < archive.epoch:  # the store learns of a new archive when its owner leads
         unarchived = {row for row in unarchived if row.offset >= local.shared_end}
     if log.archive and not replaced and report.get("unarchived_rows", 0) < len(unarchived):
         world.fault("check-archive", f"{said}, but the rows {spans(unarchived)} are not archived")

@@ -70,7 +70,6 @@ def of_archive(world: World, log: Log, archive: ArchiveFiles) -> Causes:
         causes.add("ahead" if leads_to(end, archive.tip) else "diverged", binding=must_refuse)
     causes.add("ahead", not leads_to(archive.tip, log.tip))
     causes.add("diverged", is_forked(log) and not leads_to(archive.tip, log.tip) and not leads_to(log.tip, archive.tip))
-    causes.add("diverged", not log.store and has_unprovable_end(world, log, archive))
     if archive.owner != local.owner:
         # An earlier epoch is an older copy, and no owner is an interrupted take-over.
         causes.add("taken_over", binding=not log.store and archive.owner and archive.epoch >= local.epoch)
@@ -87,8 +86,6 @@ def of_archive(world: World, log: Log, archive: ArchiveFiles) -> Causes:
     first = min((row.offset for row in archive.rows), default=None)
     holes = {row for row in gone if first and row.offset > first or row in log.archiving.dropped}
     causes.add("lost", holes - log.archiving.accepted)
-    # What another replica has given up for its own archive is still a loss in this one.
-    causes.add("lost", log.store and any(archive.loss_state(row) == "found" for row in holes))
     causes.add("archive_older", (lacking & log.archiving.confirmed) - log.archiving.accepted - archive.broken)
     # A replica may not have heard yet that another one has started a new archive, without these rows.
     causes.add("archive_older", log.store and archive.owner != local.owner and gone & log.archiving.accepted)
@@ -108,12 +105,6 @@ def hides_fork(log: Log, local: files.LogFiles, archive: ArchiveFiles) -> bool:
     """No archived row of the other timeline is readable, and the log has rows of its own for all those offsets."""
     own = set(log.history)
     return archive.rows <= own and {row.offset for row in archive.unreadable - own} <= {row.offset for row in local.rows}
-
-
-def has_unprovable_end(world: World, log: Log, archive: ArchiveFiles) -> bool:
-    """The log has never seen the archive's last row there, and can read neither its own copy nor the next row."""
-    damaged = damaged_rows(world, log)
-    return archive.tip in damaged - log.archiving.confirmed and any(row.parent is archive.tip for row in damaged)
 
 
 def never_expired(log: Log, archive: ArchiveFiles, rows: set[Row]) -> set[Row]:
@@ -143,11 +134,17 @@ def has_hole(history: list[Row], present: set[Row]) -> bool:
     return not all(row in present for row in itertools.dropwhile(lambda row: row not in present, history))
 
 
+def expected_rows(archive: ArchiveFiles) -> set[Row]:
+    """The appended rows that an archive must deliver or report, whichever objects exist. It cannot know of rows after its tip."""
+    unexpired = {row for row in timeline(archive.tip) if row.offset >= archive.floor}
+    return {row for row in unexpired if not (row.abandoned or row.precedes_archive)} | archive.rows | archive.unreadable
+
+
 def is_incomplete(archive: ArchiveFiles) -> bool:
     """Rows are missing between those of the archive, or were given up before them."""
     history = timeline(archive.tip)
     given_up = any(row.abandoned and not archive.covers(row) for row in history)
-    return has_hole(history, archive.rows) or given_up or bool(archive.unreadable or archive.unsent)
+    return has_hole(history, archive.rows) or given_up or bool(expected_rows(archive) - archive.rows or archive.unsent)
 
 
 def owns_archive(world: World, log: Log) -> bool:
@@ -208,6 +205,8 @@ def explain(world: World, command: Command, result: Result, causes: Causes) -> N
         return
     found = causes.all if result.status in (73, 74) else causes.all - {"full"}
     found &= JUSTIFIED_BY.get(result.error.get("why"), found)
-    if not found or result.status < 0 or result.status in (64, 70):
+    if result.status < 0 or result.status == 70:
+        world.fault("crash", f"{command} failed with {result}")
+    elif not found or result.status == 64:
         state = ", ".join(sorted(causes.all)) or "nothing"
         world.fault("no-cause", f"{command} failed, and the model finds {state} wrong; {result}")

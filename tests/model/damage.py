@@ -51,6 +51,7 @@ def inflict(world: World, path: str) -> Damage:
     else:
         world.shell.sh(f"rm {path}")
     world.tally["damaged files"] += 1
+    world.accidents += 1
     world.audited.clear()
     damage = Damage(path, how, files.identity(path), saved)
     if not is_journal:

@@ -241,10 +241,6 @@ class ArchiveFiles(Files):
         # A routine run does not look at the objects of a page, unless the head records a loss in it.
         bounds = [page[:2] for page in load(f"{path}/list.json").get("pages", []) if not page[5]] if self.unreadable else []
         self.unwatched = {row for row in self.unreadable if any(first <= row.offset <= end for first, end in bounds)}
-        # No list has the size of a segment that replaces a part of a damaged one.
-        spoiled_segments = [rows for name, rows in self.damaged.items() if name.endswith(".zst")]
-        hidden = [rows for rows in spoiled_segments if any(rows < other for other in spoiled_segments)]
-        self.hidden = self.broken & set().union(*hidden)
 
     def loss_state(self, row) -> str | None:
         """By its latest record of a loss at that offset."""

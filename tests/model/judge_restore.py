@@ -33,7 +33,7 @@ def names_leftover(result: Result, row: Row) -> bool:
 
 class Backup(Judge, commands=("sc-log backup",)):
     def before(self) -> None:
-        self.causes.add("damaged", causes.is_damaged(self.world, self.log) or self.log.unindexed)
+        self.causes.add("damaged", causes.is_damaged(self.world, self.log))
 
     def after(self, result: Result) -> None:
         lost = causes.lost_rows(self.world, self.log) & causes.damaged_rows(self.world, self.log)
@@ -43,7 +43,7 @@ class Backup(Judge, commands=("sc-log backup",)):
             path = os.path.relpath(self.command.operands[1])
             self.world.backups[path] = self.log.copied_to(path)
             self.world.backups[path].forget_state()
-            reported = self.log.unindexed if result.status == 1 else frozenset()
+            reported = self.log.reindexed if result.status == 1 and not self.world.is_exact else frozenset()
             if left := self.local.rows - reported - self.world.local(self.world.backups[path]).rows:
                 self.fault("not-done", f"did not copy the rows {spans(left)}")
             if left := self.local.aside - files.LogFiles(path, {}).aside:
@@ -77,7 +77,7 @@ class Restore(Judge, commands=("sc-log restore",)):
             self.expect_backup()
 
     def expect_backup(self) -> None:
-        command, backup, held = self.command, self.backup, self.world.local(self.backup)
+        backup, held = self.backup, self.world.local(self.backup)
         self.evidence.append(held)
         self.contents, self.directory = contents(backup.path), os.stat(backup.path)
         found = causes.of_archive(self.world, backup, self.archive).all if self.path else set()
@@ -90,8 +90,6 @@ class Restore(Judge, commands=("sc-log restore",)):
         # These are reported with status 1.
         self.strangers = held.rows - set(timeline(self.tip))
         self.causes.add("diverged", self.strangers, binding=any(map(self.is_comparable, self.strangers)))
-        in_hole = (held.rows | causes.damaged_rows(self.world, backup)) - self.archive.rows
-        self.causes.add("diverged", later and command.has("--partial") and in_hole)
 
     def is_comparable(self, row: Row) -> bool:
         """The archive shows what it has at that offset. Other rows get the warning that only the backup has them."""
@@ -124,7 +122,7 @@ class Restore(Judge, commands=("sc-log restore",)):
         if backup:
             world.retire(backup)
         place = os.path.dirname(self.path) if self.path else backup.archiving.place
-        archived = self.archive.rows | self.archive.unreadable
+        archived = causes.expected_rows(self.archive)
         log = Log(path, local.stream, Archiving(place, archived), tip=self.tip, archive=local.archive, restored_floor=local.floor)
         if self.command.has("--partial"):  # the rows after the restored ones are a hole
             log.damaged = set(log.history) - set(timeline(local.tip))
@@ -161,7 +159,6 @@ class Restore(Judge, commands=("sc-log restore",)):
             was_owner = self.path and other.archive == self.path and world.local(other).owner == self.archive.owner
             if was_owner and other is not log:  # a resumed restore has owned the archive since its first attempt
                 other.displaced_by = None if other.may_reuse else local.owner
-                other.displaced_after = self.archive.tip
 
     def warns_of_misdated(self, newest: files.Limits, result: Result) -> bool:
         """Only their times order the limits of two copies, and NEWEST were recorded while the clock was behind."""

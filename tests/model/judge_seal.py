@@ -10,7 +10,7 @@ from files import AGES, SIZES, ArchiveFiles
 from judges import Judge
 from repairs import Repairs
 from shell import Result
-from state import HOUR, Row, spans, timeline
+from state import HOUR, Row, spans
 
 SEAL_AGE = 300  # the default of --age
 ADOPTING = ("--take-over", "--new-archive", "--move-archive")  # these give a backup an archive of its own
@@ -57,8 +57,6 @@ class Deleting(Judge):
         if not log.archive or self.command.has("--drop-unarchived"):
             log.owed -= passed
             log.archiving.drop(passed if log.archive else set())
-        if self.command.has("--drop-unarchived") and self.local.archive and not self.local.epoch and not log.store:
-            log.dropped_as_copy |= (self.local.rows | self.damaged) & log.archiving.dropped
 
     def doubt(self) -> str:
         """Why a limit did not count, for a message."""
@@ -96,6 +94,7 @@ class Deleting(Judge):
         last_copies = {row for row in rows if not (sound and archive.covers(row))}
         if self.command.has("--drop-unarchived"):
             log.archiving.drop(last_copies if log.archive else set())
+            self.world.accidents += bool(log.archive and last_copies)
             log.dropped_unconfirmed |= self.named_as_unarchived(rows)
             self.check_named(last_copies if self.local.archive else set())
         elif self.found.binding & FOREIGN - self.harmless():
@@ -159,8 +158,6 @@ class Seal(Deleting, commands=("sc-seal",)):
             self.causes.binding |= found.binding
         self.limited = command.has("--keep-rows", "--keep-local")
         self.causes.add("unarchived", self.log.store and self.limited and self.unverified(self.local.rows))
-        given_up = self.damaged & self.log.archiving.accepted - self.archive.rows  # their damaged file blocks retention
-        self.causes.add("unarchived", self.limited and self.path and given_up & self.local.broken)
         self.causes.add("taken_over", self.log.store and self.archive.owner not in self.owners())
         self.causes.add("forked", causes.is_forked(self.log))
         self.causes.add("store-url", (self.limited or command.has("--keep-archive")) and causes.has_wrong_store_url(self.log))
@@ -179,6 +176,9 @@ class Seal(Deleting, commands=("sc-seal",)):
             if all(map(self.archive.covers, self.log.owed - self.local.rows)):
                 self.causes.binding.remove("lost")
         super().conclude(result)
+        if self.path and not self.archive.tip:
+            for row in set(self.log.history) - self.log.owed:
+                row.precedes_archive = True
 
     def released_rows(self) -> set[Row]:
         """Missing rows that this run has expired, or that another replica left behind when it started this archive."""
@@ -197,9 +197,7 @@ class Seal(Deleting, commands=("sc-seal",)):
         self.command = self.command.copy()
         self.command.options = self.local.limits.over(given)
         may_lag = log.store and (world.counters["schema"] or log.store.limits != self.local.limits or log.store.replaced)
-        self.causes.add("outdated", may_lag or limits.seem_outdated(world, log, self.archive))
-        if self.command.has("--move-archive"):  # the limits move with the history
-            self.causes.add("outdated", limits.seem_outdated(world, log, world.archive(log.archive)))
+        self.causes.add("outdated", may_lag or limits.newest(world, log, self.archive).tiers != self.local.limits.tiers)
 
     def owners(self) -> set[str | None]:
         return {self.world.local(peer).owner for peer in self.world.peers(self.log)}
@@ -208,11 +206,6 @@ class Seal(Deleting, commands=("sc-seal",)):
         """A move has copied the recorded archive with its owner, and failed before it took the copy over."""
         is_elsewhere = self.command.has("--move-archive") and self.path != self.log.archive
         return is_elsewhere and self.archive.owner == self.world.archive(self.log.archive).owner != self.local.owner
-
-    def has_deleted_past_fork(self) -> bool:
-        """The log then no longer has its first own row, so a move cannot tell where the common history ends."""
-        shared = set(timeline(self.world.archive(self.log.archive).tip))
-        return any(row.offset < self.local.floor and row not in shared for row in self.log.history)
 
     def expect_empty_location(self) -> None:
         if self.archive.stream:
@@ -227,7 +220,6 @@ class Seal(Deleting, commands=("sc-seal",)):
             self.causes.add("damaged", self.world.archive(self.log.archive).broken - self.local.rows)  # a move verifies
             ahead = {"ahead"} if self.log.store else set()
             self.causes.possible |= old & (LACKING | {"archive_missing", "archive_other"} | ahead)
-            self.causes.add("diverged", "diverged" in old and self.has_deleted_past_fork())
             # A segment is copied whole, so not if it also has the rows of the log that took the archive over.
             own, segments = set(self.log.history), self.world.archive(self.log.archive).segments.values()
             self.causes.add("archive_older", any(rows - own and rows & own - self.local.rows for rows in segments))
@@ -338,18 +330,16 @@ class Seal(Deleting, commands=("sc-seal",)):
             log.saw_other_limits = False
         if result.status == 0 and (used or self.command.options.get("--scrub") == "0"):
             log.suspects = frozenset()
-            log.accepted_by_clone = frozenset()
             log.known_accepted = frozenset(archiving.accepted)
         stopped_at_log = result.refused and not self.why and world.incident and world.incident.stops_writers
         if used and not (result.killed or stopped_at_log or world.read_only == log.path):
             log.noticed = set() if world.full else set(self.causes.binding)
         if result.refused or used and result.status == 0:
             log.failed = result.refused or causes.is_damaged(world, log)  # a replica that only observes still reports it
-        log.failed |= result.killed and "ahead" in self.causes.all  # it may have recorded its refusal before it was killed
         if used and result.status == 0 or moved:
             archiving.place = files.directory(self.command.options["--archive"]) if used else archiving.place
         if local.skipped_to > self.local.skipped_to:
-            if self.has_unused_restore() and not moved and not world.incident:
+            if log.displaced_by and log.displaced_by == self.archive.owner and not moved:
                 self.fault("jumped", f"skipped to offset {local.skipped_to}, although the restored log has archived nothing")
             if self.command.has("--take-over"):
                 log.displaced_by = None  # its offsets are no longer far below those of that restore
@@ -365,12 +355,6 @@ class Seal(Deleting, commands=("sc-seal",)):
         self.log.owed -= rows
         self.log.archiving.drop(rows)
 
-    def has_unused_restore(self) -> bool:
-        """A restore has taken the archive, which still ends where that skipped offsets. After lost rows, nothing shows this."""
-        log, archive, end = self.log, self.archive, self.log.displaced_after
-        has_end = not end or archive.covers(end) or end in archive.broken
-        return bool(log.displaced_by) and log.displaced_by == archive.owner and has_end
-
     def record_aside(self, result: Result, archive: ArchiveFiles) -> None:
         """Unchanged messages are uploaded again by a full check, to a new location, or with the end of an older archive."""
         log, end = self.log, self.archive.tip.offset if self.archive.tip else 0
@@ -383,6 +367,8 @@ class Seal(Deleting, commands=("sc-seal",)):
     def record_jobs(self, result: Result) -> None:
         """Only success at the same job clears a failure."""
         jobs = {"sealing", "archiving"} if self.command.has("--archive") else {"sealing"}
+        if not result.refused:
+            jobs.add("killed")
         if result.killed and (self.damaged or self.archive.unreadable):
             jobs.add("repairing")  # it may have repaired a file, and not yet have cleared the finding
         if "cannot update the table" in result.stderr:
@@ -411,8 +397,6 @@ class Seal(Deleting, commands=("sc-seal",)):
             self.log.archiving.drop(rows & (self.damaged | self.archive.unreadable), destroyed=True)
             self.log.archiving.accepted |= rows
             self.log.archiving.dropped -= rows
-            for clone in clones:
-                clone.accepted_by_clone |= rows
 
     def check_sealed(self, local: files.LogFiles, archive: ArchiveFiles) -> None:
         world, now, unsealed = self.world, self.world.shell.now, local.rows - local.sealed

@@ -1,7 +1,5 @@
 """The commands that create a log, add rows to it, or bring a replica up to date."""
 
-import os
-
 import causes
 import files
 from judges import Judge
@@ -29,21 +27,6 @@ class Retire(Judge, commands=("sc-log retire", "sc-log revive")):
     def after(self, result: Result) -> None:
         if result.status == 0 and self.world.local(self.log).retired != (self.command.name == "sc-log retire"):
             self.fault("not-done", "did not change the log")
-
-
-class Read(Judge, commands=("sc-log read",)):
-    """Advice uses it to copy the rows of a log that was moved aside."""
-
-    def conclude(self, result: Result) -> None:
-        named = range(result.error.get("first", 1), result.error.get("last", 0) + 1)
-        intact = files.LogFiles(self.command.path, self.world.rows).rows
-        damaged = {row for row in self.world.rows.values() if row.was_damaged or row.destroyed} - intact
-        # A read may start inside a hole, and the log cannot tell which offsets of a hole it had skipped.
-        last_good = max((row.offset for row in intact if row.offset < named.start), default=0)
-        self.causes.add("damaged", any(last_good < row.offset < named.stop for row in damaged))
-        if result.refused and (skipped := {row for row in intact if row.offset in named}):
-            self.fault("unreadable", f"reported the intact rows {spans(skipped)} as damaged")
-        super().conclude(result)
 
 
 class Reindex(Judge, commands=("sc-log reindex",)):
@@ -79,7 +62,6 @@ def start_store(world: World, log: Log, url: str) -> None:
 class Attach(Judge, commands=("sc-log attach",)):
     def before(self) -> None:
         self.causes.possible |= causes.of_own_archive(self.world, self.log).all
-        self.causes.add("damaged", causes.is_damaged(self.world, self.log))
 
     def after(self, result: Result) -> None:
         if result.status == 0:
@@ -186,9 +168,6 @@ class Append(Update, commands=("sc-log append",)):
     def before(self) -> None:
         super().before()
         self.causes.add("overlap", self.command.has("--source") and self.world.appenders)
-        if self.log and os.path.exists(f"{self.log.path}/refused.recovering.jsonl"):  # a resumed recovery reads its rows
-            damaged = {row_id(row.line) for row in causes.damaged_rows(self.world, self.log)}
-            self.causes.add("damaged", damaged & self.world.recovered)
         if self.command.has("--pairs"):  # copied rows no longer come from their source
             self.world.sent.update({row_id(line): 0 for line in self.command.stdin})
         self.must_warn = self.log and causes.is_future(self.world, self.log, self.local.tip) and not self.world.appenders

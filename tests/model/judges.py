@@ -91,6 +91,8 @@ def perform(world: World, command: Command, run=None) -> Result:
     result = (run or world.shell.run)(command)
     result.killed |= has_outlived_lease(command, result)
     world.tally.update(commands=1, refusals=result.refused, kills=result.killed)
+    world.tally["commands judged exactly"] += world.is_exact
+    world.accidents += result.killed
     judge.conclude(result)
     log = world.logs.get(command.path) or world.backups.get(command.path)
     if log and "delete those lines from its refused.jsonl" in result.stderr:

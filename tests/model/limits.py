@@ -13,13 +13,6 @@ def newest(world: World, log: Log, archive: ArchiveFiles | None) -> Limits:
     return world.newest(limits for limits in traces if limits and limits.stream == log.stream)
 
 
-def seem_outdated(world: World, log: Log, archive: ArchiveFiles) -> bool:
-    """Other limits are newer than the log's, or have a later time because the clock was set back since."""
-    own, other = world.local(log).limits, archive.limits
-    is_misdated = world.clock_moved and other and other.stream == log.stream and own.stamp < other.stamp
-    return newest(world, log, archive).tiers != own.tiers or bool(is_misdated) and other.tiers != own.tiers
-
-
 def idle_times(world: World, log: Log) -> list[int]:
     """Without and with the damaged segments, whose times the index has unless it was rebuilt."""
     shell, local = world.shell, world.local(log)

@@ -22,9 +22,11 @@ def aside(world: World, place: str, prefix: str) -> str:
 def unmount(world: World, log: Log) -> None:
     """For S3 this is another endpoint with the same bucket name. A second call mounts it again."""
     if place := world.pick(world.away):
+        world.accidents += bool(os.listdir(place))  # it hides what was written there
         world.bring_back(place)
     elif place := mounted_place(world, log):
         world.away[place] = aside(world, place, "unmounted")
+        world.accidents += 1
         world.shell.sh(f"mv {place} {world.away[place]}; mkdir {place}")
 
 
@@ -36,7 +38,10 @@ def copy_or_put_back_archive(world: World, log: Log) -> None:
     if not copy or world.chance(0.3):
         world.place_copies.append((place, world.fresh("archive-copy")))
         world.shell.sh(f"cp -a {place} {world.place_copies[-1][1]}")
-    elif world.chance(0.5):
+        world.note_copy(world.place_copies[-1][1])
+        return
+    world.use_copy(copy)
+    if world.chance(0.5):
         world.away[place] = aside(world, place, "newer")
         world.shell.sh(f"mv {place} {world.away[place]}; cp -a {copy} {place}")
     else:
@@ -47,6 +52,7 @@ def copy_or_put_back_archive(world: World, log: Log) -> None:
 def move_archive_by_hand(world: World, log: Log) -> None:
     if (old := mounted_place(world, log)) and "vault" not in world.full_disks:
         log.archiving.place = new = world.new_place()
+        world.accidents += 1
         world.shell.sh(f"{world.pick(['mv', 'cp -a'])} {old}/{log.name} {new}/")
         if world.chance(0.7):
             run(world, f"sc-seal {log.path}{archive_option(log)}")
@@ -55,6 +61,7 @@ def move_archive_by_hand(world: World, log: Log) -> None:
 @operation(1.5)
 def change_archive(world: World, log: Log) -> None:
     """The cron job gets another --archive, which is empty or was used before."""
+    world.accidents += bool(log.archive)
     log.archiving.place = world.pick(world.places) if world.places and world.chance(0.3) else world.new_place()
 
 
@@ -63,6 +70,7 @@ def change_archive_as_documented(world: World, log: Log) -> None:
     option = world.pick(["--move-archive", "--move-archive", "--new-archive"])
     if log.archive:
         run(world, f"sc-seal {log.path} --archive {files.url(world.new_place())} {option}")
+        world.accidents += option == "--new-archive"  # it can leave rows behind
 
 
 def warns_of_other_history(world: World, command: str) -> bool:

@@ -60,13 +60,10 @@ def lose_rows(world: World, log: Log, path: str) -> Damage:
 
 @operation(4, about="damage", beside="watcher")
 def damage_segment(world: World, log: Log) -> None:
-    """A file that a killed run has left beside its successor is no second copy, so neither is chosen."""
     if not gather_segments(world, log):
         return
-    local = world.local(log)
-    shared = local.journaled | {row for row in local.sealed if sum(row in rows for rows in local.segments.values()) > 1}
+    segments = world.local(log).segments
     archived = world.archive(log.archive).rows
-    segments = {name: rows for name, rows in local.segments.items() if not rows & shared}
     name = pick_file(world, segments, archived)
     if name and (not log.store or segments[name] <= archived):  # a replica that has lost rows is simply replaced
         lose_rows(world, log, name)

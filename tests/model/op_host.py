@@ -25,6 +25,7 @@ def fill(world: World, disk: str) -> None:
         free = os.statvfs(disk)
         world.shell.sh(f"fallocate -l {free.f_bavail * free.f_frsize - world.pick([0, 0, 0, 4096, 98304])} {disk}/ballast")
         world.full_disks.add(disk)
+        world.accidents += 1
 
 
 @operation(2.5)
@@ -44,6 +45,7 @@ def mount_read_only(world: World, log: Log) -> None:
     if not world.may_mount or files.on_s3(path) or not os.path.isdir(path):
         return
     world.shell.sh(f"mount --bind -o ro {path} {path}")
+    world.accidents += 1
     try:
         world.read_only = path
         world.audited.clear()
@@ -100,7 +102,7 @@ def correct_times(world: World, log: Log) -> None:
     if result.status:  # the advice of that refusal was followed, and only a successful append warns
         result = run(world, append, batch(world), insist=True)
     if not heed(world, append, result):
-        world.fault("check-clock", f"{append} names no command that corrects the log's times")
+        world.fault("advice", f"{append} names no command that corrects the log's times")
         return
     audit(world)
     run(world, append, batch(world), insist=True)
@@ -108,7 +110,7 @@ def correct_times(world: World, log: Log) -> None:
     if result.refused and world.is_busy:
         return  # the advice that was heeded was that of the refusal, which run leaves unresolved here
     if causes.is_future(world, log, log.tip):
-        world.fault("check-clock", f"{append} still dates its rows in the future")
+        world.fault("advice", f"{append} still dates its rows in the future")
 
 
 @operation(4)

@@ -228,6 +228,7 @@ def migrate(world: World, log: Log) -> None:
 @operation(1.5, on="local")
 def rename(world: World, log: Log) -> None:
     archive, name = log.archive, world.fresh("t")
+    world.accidents += 1
     world.move(log.path, f"{os.path.dirname(log.path)}/{name}")
     if archive and os.path.exists(archive) and world.chance(0.3):
         world.shell.sh(f"mv {archive} {os.path.dirname(archive)}/{name}")
@@ -238,6 +239,7 @@ def rename(world: World, log: Log) -> None:
 
 @operation(0.7, on="local", needs_space=True)
 def recreate(world: World, log: Log) -> None:
+    world.accidents += 1
     world.remove(log.path)
     if world.chance(0.3):
         world.shell.sh(f"mkdir -p {log.path}/lost+found")  # on a new volume

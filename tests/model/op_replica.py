@@ -23,6 +23,7 @@ def replicate(world: World, log: Log) -> None:
 
 @operation(2, on="replica", needs_space=True)
 def replace_node(world: World, log: Log) -> None:
+    world.accidents += 1
     world.remove(log.path)
     run(world, f"sc-log replicate {world.new_path(log.name)} --once --store {log.store.url}", insist=True)
 
@@ -70,9 +71,11 @@ def copy_or_put_back_store(world: World, log: Log) -> None:
         world.leader.signal(signal.SIGSTOP)
     if copy:
         world.put_back_store(copy)
+        world.use_copy(copy.path)
     else:
         world.store_copies.append(replace(store, path=world.fresh("store-copy"), kept=set(store.kept)))
         world.shell.sh(f"cp -a {store.path} {world.store_copies[-1].path}")
+        world.note_copy(world.store_copies[-1].path)
     if store.leader:
         world.leader.signal(signal.SIGCONT)
     if store.leader and copy:

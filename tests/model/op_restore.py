@@ -23,6 +23,7 @@ def restorable(world: World, log: Log) -> str | None:
 def restore_lost_host(world: World, log: Log) -> None:
     if option := restorable(world, log):
         world.remove(log.path)
+        world.accidents += 1
         limit = " --keep-local 1K" * world.chance(0.3)
         run(world, f"sc-log restore {world.pick([log.path, world.new_path(log.name)])} {option}{limit}", insist=True)
 
@@ -31,6 +32,7 @@ def restore_lost_host(world: World, log: Log) -> None:
 def restore_beside(world: World, log: Log) -> None:
     if len(world.logs) < LOGS_MAX and (option := restorable(world, log)):
         run(world, f"sc-log restore {world.new_path(log.name)} {option}", insist=True)
+        world.accidents += 1  # the log has lost its archive
 
 
 @operation(2, needs_space=True, beside="archive-incident")
@@ -47,12 +49,14 @@ def trial_restore(world: World, log: Log) -> None:
     if path in world.logs:
         audit_rows(world, world.logs[path])
     world.remove(path)
+    world.accidents += "--copy" not in option
 
 
 def back_up(world: World, log: Log) -> str:
     path = f"{world.fresh('backup')}/{log.name}"
     world.shell.sh(f"mkdir {os.path.dirname(path)}")
     world.origins[path] = log.path
+    world.note_copy(path)
     if log.store or world.chance(0.5):
         world.shell.sh(f"cp -a {log.path} {path}")
         world.backups[path] = log.copied_to(path)
@@ -70,6 +74,7 @@ def put_back(world: World, log: Log, backup: Log) -> None:
     path = f"{os.path.dirname(log.path)}/{backup.name}"
     archive = not backup.archive and backup.name == log.name and world.chance(0.7) and restorable(world, log) or ""
     world.remove(log.path)
+    world.use_copy(backup.path)
     if documented and world.chance(0.6):
         run(world, f"sc-log restore {path} --backup {backup.path} {archive}", insist=True)
         return
@@ -100,6 +105,7 @@ def work_on_backup(world: World, log: Log) -> None:
         meanwhile(world, log, "routine", world.pick([1, 2, 3]))
     if backup and backup.path in world.backups and not world.faults:
         world.logs[backup.path] = world.backups.pop(backup.path)
+        world.use_copy(backup.path)
         meanwhile(world, backup, "backup", 1)
         for path in [path for path in world.logs if os.path.dirname(path) == os.path.dirname(backup.path)]:
             audit_rows(world, world.logs[path])

@@ -1,12 +1,9 @@
 """What a run of sc-seal must do about damaged and missing files of rows: repair those that it finds, or report them."""
 
-import itertools
-import os
-
 import causes
 from files import ArchiveFiles
 from shell import Command, Result
-from state import Log, Row, World, spans
+from state import Log, World, spans
 
 
 class Repairs:
@@ -17,31 +14,23 @@ class Repairs:
         local = world.local(log)
         self.usable = archive.stream == log.stream and not found.all & causes.FOREIGN
         self.owner = self.usable and archive.owner == local.owner
-        self.lacks_record = not os.path.exists(f"{log.path}/archive.json")
         self.in_log, self.in_archive = causes.damaged_rows(world, log), archive.unreadable & set(log.history)
         self.floor = local.floor
-        self.has_other_copy = bool(self.in_log & archive.rows)
         sources = archive.rows if self.usable else set()
         self.curable = self.in_log <= sources and self.in_archive <= (local.sealed | local.journaled if self.owner else set())
         self.curable &= not (log.store and archive.unreadable - self.in_archive)  # a replica that lags reports those too
 
-        # A flipped byte is found for certain only by a full scrub. A watcher need not look again in each round.
-        scrubs, looks = command.options.get("--scrub") == "0", not command.has("--watch")
+        # Only a full scrub must find a flipped byte, or each of several faults. A watcher need not look again in each round.
+        scrubs, looks = command.options.get("--scrub") == "0", world.is_exact and not command.has("--watch")
         evident = archive.absent.union(*(rows for name, rows in archive.damaged.items() if archive.is_truncated(name)))
         evident -= set() if command.has("--check-archive") else archive.unwatched
-        evident -= archive.hidden
         self.seen_in_log = self.in_log if scrubs else self.in_log - log.flipped if looks else set()
         self.seen_in_archive = self.in_archive if scrubs else self.in_archive & evident if looks else set()
         if not self.owner or not (scrubs or command.has("--archive")):
             self.seen_in_archive = set()
-        self.due_in_log = self.whole_runs(self.in_log, sources) & self.seen_in_log
-        self.due_in_log -= set() if scrubs else log.archiving.accepted  # only a scrub looks again for what was given up
-        self.due_in_archive = self.whole_runs(self.in_archive, local.sealed) & self.seen_in_archive
-
-    def whole_runs(self, damaged: set[Row], copies: set[Row]) -> set[Row]:
-        """A file is repaired whole or not at all, so rows count only if their damaged neighbours have COPIES too."""
-        runs = (set(run) for is_damaged, run in itertools.groupby(self.log.history, damaged.__contains__) if is_damaged)
-        return set().union(*filter(copies.issuperset, runs))
+        # A file is repaired whole or not at all.
+        self.due_in_log = self.seen_in_log if self.in_log <= sources else set()
+        self.due_in_archive = self.seen_in_archive if self.in_archive <= local.sealed else set()
 
     def reports_missing_objects(self) -> bool:
         """Other runs only seal or observe, and leave those to sc-log check and to the owner."""
@@ -55,8 +44,6 @@ class Repairs:
         if result.killed:
             return
         archive = world.archive(self.path)
-        if log.store and self.lacks_record and not causes.owns_archive(world, log):
-            self.due_in_archive = set()  # a replica that has lost its record only observes, until it leads or takes over
         in_log = causes.damaged_rows(world, log)
         left = {"the log": self.due_in_log & in_log, self.path: {row for row in self.due_in_archive if not archive.covers(row)}}
         for where, rows in left.items():
@@ -66,10 +53,10 @@ class Repairs:
             log.found_in_log |= self.seen_in_log
             log.found_in_archive |= self.seen_in_archive
         repaired = self.in_log & world.local(log).rows
-        # Sealing passes a damaged anchor unnoticed. Nothing else brings back rows that have no other copy.
-        in_journal = world.incident and world.incident.kind == "journal" or not self.has_other_copy
+        # Sealing passes a damaged anchor unnoticed.
+        in_journal = world.incident and world.incident.kind == "journal"
         if repaired and not result.messages and not self.command.has("--watch") and not in_journal:
-            self.fault("silent", f"did not report that it repaired the rows {spans(repaired)}")
+            self.fault("unnamed", f"did not report that it repaired the rows {spans(repaired)}")
 
         lost = causes.lost_rows(world, log)
         recalled = log.reported - (set() if self.reports_missing_objects() else archive.absent - in_log)
@@ -77,7 +64,7 @@ class Repairs:
             self.fault("accepted", f"succeeded, although the rows {spans(found)} have no intact copy")
         if result.refused and result.error.get("why") in ("damaged", "lost") and lost:
             if "first" not in result.error:
-                self.fault("silent", f"did not give the offsets of the damage; {result}")
+                self.fault("unnamed", f"did not give the offsets of the damage; {result}")
             else:
                 log.reported |= {row for row in lost if result.error["first"] <= row.offset <= result.error["last"]}
 

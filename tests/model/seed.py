@@ -12,6 +12,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
+import budget
 import causes
 import files
 from advice import run
@@ -101,7 +102,7 @@ def run_step(world: World, plan: Plan, number: int) -> None:
     name = plan.steps[number - 1] if number <= len(plan.steps) else "recover"
     world.random.seed(f"{plan.seed} {number}")
     world.variants.seed(f"variants {plan.seed} {number}")
-    world.shell.note(f"\n# {number}: {name}")
+    world.shell.note(f"\n# {number}: {name} (accidents: {world.accidents})")
     world.shell.pass_time(STEP_S)
     lines = len(world.shell.script)
     if name in OPERATIONS:
@@ -110,9 +111,11 @@ def run_step(world: World, plan: Plan, number: int) -> None:
         recover(world)
     if len(world.shell.script) > lines:
         audit(world)
+    budget.settle(world)
     for extra in plan.extras:
         if name in OPERATIONS and not world.faults:
             extra.after_step(world, number)
+            budget.settle(world)
 
 
 @contextlib.contextmanager

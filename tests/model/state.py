@@ -19,6 +19,9 @@ from shell import Fault, Shell
 
 HOUR, DAY = 3600, 86400
 
+# These rules hold after at most one accident. The others always hold.
+EXACT_RULES = {"unreadable", "not-repaired", "not-freed", "jumped", "no-cause", "advice", "unnamed", "check-alarm"}
+
 
 @dataclass(eq=False)
 class Row:
@@ -30,6 +33,7 @@ class Row:
     stamp: int  # its append time, unless a log has corrected it
     earliest: int  # the lowest value of the clock or the true time since it was appended
     abandoned: bool = False  # some log gave it up without a copy, on the operator's word
+    precedes_archive: bool = False  # some log no longer owed it when it began an archive
     source_forgotten: bool = False  # by a reindex or a partial restore, so the source may store it again
     was_damaged: bool = False  # in the file of some log
     destroyed: bool = False  # that was after damage, so it must never pass for an offset gap
@@ -152,10 +156,8 @@ class Log:
     damaged: set[Row] = field(default_factory=set)  # rows whose local file was damaged or deleted; see causes.damaged_rows
     flipped: frozenset[Row] = frozenset()  # those whose file kept its size
     reindexed: frozenset[Row] = frozenset()  # those that sc-log reindex has accepted
-    dropped_as_copy: frozenset[Row] = frozenset()  # unarchived rows that it deleted while another log owned the archive
     dropped_unconfirmed: frozenset[Row] = frozenset()  # rows that it deleted as unarchived, even if the archive had them
     known_accepted: frozenset[Row] = frozenset()  # rows that had been given up when its sc-seal last used the archive
-    accepted_by_clone: frozenset[Row] = frozenset()  # rows that a plain copy of it has given up since then
     reported: frozenset[Row] = frozenset()  # rows that sc-seal has reported as damaged or lost
     found_in_log: frozenset[Row] = frozenset()  # rows of the damaged files that sc-log check has named, or a full scrub has read
     found_in_archive: frozenset[Row] = frozenset()
@@ -168,8 +170,7 @@ class Log:
     restored_floor: int = 0  # the first offset that its restore has fetched
     may_reuse: bool = False  # it comes from a copy that could not know which offsets were assigned
     displaced_by: str | None = None  # the owner's name of the restored log that took its archive
-    displaced_after: Row | None = None  # the archive's last row at that time
-    failed_jobs: frozenset[str] = frozenset()  # sealing, archiving, repairing, table: a run failed or died, and none succeeded
+    failed_jobs: frozenset[str] = frozenset()  # sealing, archiving, repairing, table, killed: until a run succeeds
     failed: bool = False  # the last run that used its archive failed
 
     @property
@@ -183,11 +184,6 @@ class Log:
     @property
     def stored_ids(self) -> set[str]:
         return {row_id(row.line) for row in self.history}
-
-    @property
-    def unindexed(self) -> frozenset[Row]:
-        """Reindex has taken their file out of the index, and a killed repair may not have added the new one."""
-        return self.reindexed if "repairing" in self.failed_jobs else frozenset()
 
     def stamp(self, row: Row) -> int:
         return self.stamps.get(row, row.stamp)
@@ -212,6 +208,8 @@ class World:
         self.random = random.Random()  # seeded for each step
         self.counters: Counter[str] = Counter()
         self.faults: list[Fault] = []
+        self.accidents = 0  # how many are present together; see budget.py
+        self.copied_accidents: Counter[str] = Counter()  # how many were when each copy was made, by its path
         self.tally: Counter[str] = Counter()  # for the report
         self.rows: dict[str, Row] = {}  # by line
         self.sent: dict[str, int] = {}  # the id of every message that was given to append, and its source offset
@@ -256,8 +254,23 @@ class World:
         """A leader or a watcher is running. Other commands could wait for the lease of one, or start a round of the other."""
         return bool(self.store and self.store.leader or self.watcher)
 
+    @property
+    def is_exact(self) -> bool:
+        """One accident must be survived. After several, a refusal is enough."""
+        return self.accidents <= 1
+
+    def note_copy(self, path: str) -> None:
+        self.copied_accidents[path] = self.accidents
+
+    def use_copy(self, path: str) -> None:
+        """Using an older copy is an accident, and brings back those that it was made with."""
+        self.accidents += 1 + self.copied_accidents[path]
+
     def fault(self, rule: str, text: str) -> None:
         """The step continues, so that the consequences show too."""
+        if rule in EXACT_RULES and not self.is_exact:
+            self.shell.note(f"# allowed after {self.accidents} accidents: [{rule}] {text}")
+            return
         self.shell.note(f"# {'ignored' if rule in self.ignored else 'FAULT'} [{rule}] {text}")
         if rule not in self.ignored and all(fault.rule != rule for fault in self.faults):
             self.faults.append(Fault(rule, text))
@@ -305,6 +318,7 @@ class World:
         """Make the clock wrong by SKEW seconds."""
         if skew != self.shell.skew:
             self.shell.skew, self.clock_moved = skew, self.shell.true_time
+            self.accidents += skew != 0
         self.shell.pass_time(0)
         for row in self.rows.values():
             row.earliest = min(row.earliest, self.shell.now)
