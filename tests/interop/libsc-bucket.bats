@@ -103,3 +103,14 @@ survived() { # NAME
 	run -1 ./notes s3://absent/x cache </dev/null
 	[[ $output == *NoSuchBucket* ]]
 }
+
+@test "an outage fails the append that is under way, and the store opens again afterwards" {
+	direct=$AWS_ENDPOINT_URL
+	through "${direct##*:}"
+	writer cut cache $ttl_ms
+	stop proxy KILL
+	await cut
+	[[ $ended == 1 ]]
+	AWS_ENDPOINT_URL=$direct ./notes "$shelf" cache </dev/null >all
+	survived cut
+}
