@@ -131,7 +131,7 @@ hit_start_limit() { inside journalctl -u "$1" | grep 'Start request repeated too
 		AWS_ENDPOINT_URL=http://127.0.0.1:9000 AWS_REGION=us-east-1 \
 		AWS_ACCESS_KEY_ID=ID AWS_SECRET_ACCESS_KEY=secret/of+ID >root/etc/sc/streams
 
-	# The unit of earlier releases, which had no pause.
+	# The unit of earlier releases, which had no pause. An attempt takes a random time, so it may last several rounds of five.
 	inside systemctl cat sc-streams | sed '/^ExecStopPost=/d' >root/etc/systemd/system/sc-former.service
 	inside systemctl daemon-reload
 	run ! inside systemctl start sc-former
