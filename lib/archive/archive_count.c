@@ -109,10 +109,26 @@ int sc_archive_start(struct sc_archive *archive, struct sc_log_point *ret_point,
 
 int sc_archive_has_rows_between(struct sc_archive *archive, size_t i, struct sc_err *err)
 {
+	const uint64_t first = i ? archive->items[i - 1].last + 1 : 1;
 	struct sc_archive_ends ends, previous = { .rows_after = 0 };
 	int rc = sc_archive_peek(archive, i, &ends, err);
 
 	if (rc == 0 && i > 0)
 		rc = sc_archive_peek(archive, i - 1, &previous, err);
-	return rc < 0 ? rc : ends.rows_before != previous.rows_after;
+	if (rc < 0)
+		return rc;
+	return !sc_join_is_whole(SC_NO_FACTS, SC_EDGE(first, previous.rows_after),
+				 SC_EDGE(archive->items[i].first, ends.rows_before));
+}
+
+int sc_archive_lacks_tail(struct sc_archive *archive, uint64_t end, const struct sc_log_state *log,
+			  struct sc_err *err)
+{
+	struct sc_edge left = SC_EDGE(end, SC_UNCOUNTED);
+	const int rc = sc_archive_count_rows(archive, &left.rows, err);
+
+	if (rc < 0)
+		return rc;
+	return sc_join_find(SC_NO_FACTS, left, SC_EDGE(log->floor, log->rows_before)) ==
+	       SC_JOIN_LOST;
 }

@@ -211,6 +211,8 @@ size_t sc_archive_cache_count(const struct sc_log *log);
 void sc_archive_cache_drop(struct sc_archive *archive);
 
 /* archive_count.c */
+/* 1 if rows were appended between the archive's END and the floor of LOG; 0. */
+int sc_archive_lacks_tail(struct sc_archive *archive, uint64_t end, const struct sc_log_state *log, struct sc_err *err);
 /* Sets edge->rows from the listed objects before it, or to SC_UNCOUNTED. It never lists the archive. */
 int sc_archive_count_edge(struct sc_archive *archive, struct sc_edge *edge, struct sc_err *err);
 

@@ -252,21 +252,19 @@ static int lose_gaps(const struct sc_page *page, const struct sc_archive_epoch *
 		     const struct sc_archive_items *segments, struct sc_archive_items *unseen,
 		     struct sc_err *err)
 {
-	struct sc_ranges assigned = { .items = NULL };
+	const struct sc_join_facts facts = { .gaps = epoch->burns, .gap_count = epoch->burn_count };
+	struct sc_offsets run = { .next = page->first };
 	uint64_t next = 0;
-	int rc = sc_ranges_add(&assigned, page->first, page->last + 1, err);
+	int rc = 0;
 
-	for (size_t i = 0; rc == 0 && i < epoch->burn_count; i++)
-		rc = sc_ranges_remove(&assigned, epoch->burns[i].first, epoch->burns[i].next, err);
-	for (size_t i = 0; rc == 0 && i < assigned.count; i++) {
-		struct sc_archive_item entry = { .first = assigned.items[i].first,
-						 .last = assigned.items[i].next - 1,
+	while (rc == 0 && sc_join_next_assigned(facts, page->last + 1, &run)) {
+		struct sc_archive_item entry = { .first = run.first,
+						 .last = run.next - 1,
 						 .epoch = epoch->named ? epoch->epoch : 0 };
 
 		rc = sc_archive_find_unseen(epoch, &(struct sc_archive_items){ &entry, 1, 1 },
 					    segments, unseen, &next, err);
 	}
-	sc_ranges_done(&assigned);
 	return rc;
 }
 

@@ -333,11 +333,10 @@ static int find_missing_tail(struct sc_archive *archive, const struct sc_log_sta
 			   log->floor);
 	const struct sc_archive_state state = sc_archive_state(archive);
 	const struct sc_offsets *held;
-	uint64_t first, rows = 0;
+	uint64_t first = state.next_offset;
 	bool lacks_last_segment, is_earlier;
 	int rc;
 
-	first = state.next_offset;
 	/* This log may have had rows at the offsets that another copy skipped after the last one. */
 	if (first >= end || strcmp(archive->epoch.owner, archive->record.owner) != 0)
 		first = MAX(state.last_offset + 1, state.first_offset);
@@ -350,18 +349,18 @@ static int find_missing_tail(struct sc_archive *archive, const struct sc_log_sta
 		return 0;
 	/* A writer's state omits a missing segment, and any other marks it as lost. */
 	lacks_last_segment = archive->listed_next > state.next_offset || state.lost_tail;
-	rc = lacks_last_segment ? 0 : sc_archive_count_rows(archive, &rows, err);
-	if (rc == SC_E_DATA) { /* the last object is damaged, which counts like a missing one */
+	rc = lacks_last_segment ? SC_E_DATA : sc_archive_lacks_tail(archive, first, log, err);
+	if (rc == SC_E_DATA) { /* a missing or damaged last object has no count */
 		sc_err_clear(err);
-		rows = 0;
-		rc = 0;
+		rc = !sc_join_is_whole(SC_NO_FACTS, SC_EDGE(first, SC_UNCOUNTED),
+				       SC_EDGE(log->floor, log->rows_before));
 	}
 	*ret_item = sc_archive_lost_item(archive, first, end);
 	/* The count can be right by chance, if the archive has rows of an earlier timeline instead. */
 	held = sc_ranges_find(&archive->record.held, first);
 	is_earlier = archive->epoch.epoch < archive->record.epoch && held && first < held->first &&
 		     held->first < end;
-	return rc < 0 ? rc : rows < log->rows_before || is_earlier;
+	return rc < 0 ? rc : rc || is_earlier;
 }
 
 /* Whether ITEM was already missing or damaged at the recorded location. */

@@ -299,7 +299,6 @@ static int survey_gap(struct sc_archive *archive, const struct sc_log_state *log
 	const struct sc_archive_items *named = &archive->unseen;
 	const size_t i = sc_archive_at(named->items, named->count, gap.first);
 	struct sc_archive_item after;
-	uint64_t rows;
 	int rc;
 
 	if (i < named->count &&
@@ -308,8 +307,8 @@ static int survey_gap(struct sc_archive *archive, const struct sc_log_state *log
 						 : 0;
 	if (sc_archive_object_at(archive, gap.first, &after))
 		rc = lacks_rows(archive, gap.first, err);
-	else if ((rc = sc_archive_count_rows(archive, &rows, err)) == 0)
-		rc = rows < log->rows_before;
+	else
+		rc = sc_archive_lacks_tail(archive, gap.first, log, err);
 	/* A neighbour that cannot be read has no count to compare. */
 	if (rc < 0 && (sc_damage_caused(err) || sc_err_has_cause(err, SC_CAUSE_OFFLINE)))
 		return 0;

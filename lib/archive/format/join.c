@@ -1,6 +1,8 @@
 /* join.c: see archive/format/join.h. */
 #include "archive/format/join.h"
 
+#include <sys/param.h>
+
 /* The first offset from OFFSET on that is in no recorded offset gap. */
 static uint64_t pass_gaps(struct sc_join_facts facts, uint64_t offset)
 {
@@ -8,6 +10,15 @@ static uint64_t pass_gaps(struct sc_join_facts facts, uint64_t offset)
 		if (facts.gaps[i].first <= offset && offset < facts.gaps[i].next)
 			offset = facts.gaps[i].next;
 	return offset;
+}
+
+bool sc_join_next_assigned(struct sc_join_facts facts, uint64_t end, struct sc_offsets *run)
+{
+	*run = (struct sc_offsets){ pass_gaps(facts, run->next), end };
+	for (size_t i = 0; i < facts.gap_count; i++)
+		if (run->first < facts.gaps[i].first && facts.gaps[i].first < facts.gaps[i].next)
+			run->next = MIN(run->next, facts.gaps[i].first);
+	return run->first < end;
 }
 
 /* A recorded offset gap follows a row, unless another one leads to it. */

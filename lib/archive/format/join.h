@@ -11,6 +11,7 @@
 #define SC_ARCHIVE_FORMAT_JOIN_H
 
 #include "log/format/block.h"
+#include "log/format/ranges.h"
 
 #define SC_RESTORE_JUMP (1ull << 20) /* the fewest offsets that a new owner skips */
 #define SC_UNCOUNTED UINT64_MAX
@@ -53,5 +54,7 @@ enum sc_join {
 enum sc_join sc_join_find(struct sc_join_facts facts, struct sc_edge left, struct sc_edge right);
 /* Whether that shows that no row lies between the edges. */
 bool sc_join_is_whole(struct sc_join_facts facts, struct sc_edge left, struct sc_edge right);
+/* Advances RUN to the next offsets below END that are in no recorded offset gap. False: there are none. */
+bool sc_join_next_assigned(struct sc_join_facts facts, uint64_t end, struct sc_offsets *run);
 
 #endif

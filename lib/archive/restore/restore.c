@@ -150,17 +150,13 @@ static int lose_up_to(struct sc_restore *r, uint64_t last, struct sc_err *err)
 }
 
 /* The offsets in [FIRST, NEXT) that no owner is known to have skipped. */
-static uint64_t count_assigned(const struct sc_archive_epoch *epoch, uint64_t first, uint64_t next)
+static uint64_t count_assigned(const struct sc_archive *archive, uint64_t first, uint64_t next)
 {
-	uint64_t count = next - first;
+	struct sc_offsets run = { .next = first };
+	uint64_t count = 0;
 
-	for (size_t i = 0; i < epoch->burn_count; i++) {
-		const uint64_t from = MAX(epoch->burns[i].first, first);
-		const uint64_t to = MIN(epoch->burns[i].next, next);
-
-		if (from < to)
-			count -= to - from;
-	}
+	while (sc_join_next_assigned(sc_archive_facts(archive), next, &run))
+		count += run.next - run.first;
 	return count;
 }
 
@@ -170,7 +166,6 @@ static uint64_t count_assigned(const struct sc_archive_epoch *epoch, uint64_t fi
  */
 static struct sc_floor find_floor(struct sc_restore *r, uint64_t first)
 {
-	const struct sc_archive_epoch *epoch = &r->archive->epoch;
 	struct sc_floor floor = r->settings->floor;
 	struct sc_log_point start;
 	struct sc_err ignored;
@@ -178,9 +173,9 @@ static struct sc_floor find_floor(struct sc_restore *r, uint64_t first)
 	if (sc_archive_start(r->archive, &start, &ignored) == 1)
 		floor = (struct sc_floor){ start.offset, start.rows, start.bytes };
 	if (floor.offset <= first) {
-		floor.rows += count_assigned(epoch, floor.offset, first);
+		floor.rows += count_assigned(r->archive, floor.offset, first);
 	} else {
-		const uint64_t later = count_assigned(epoch, first, floor.offset);
+		const uint64_t later = count_assigned(r->archive, first, floor.offset);
 
 		floor.rows -= MIN(later, floor.rows);
 	}
@@ -210,7 +205,7 @@ static int note_lost_end(struct sc_restore *r, struct sc_err *err)
 		first = MAX(first, oldest);
 		sc_build_start_at(r->build, find_floor(r, first));
 	}
-	r->lost_rows = count_assigned(&archive->epoch, first, next);
+	r->lost_rows = count_assigned(archive, first, next);
 	return r->lost_rows ? lose_up_to(r, next - 1, err) : 0;
 }
 
