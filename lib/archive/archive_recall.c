@@ -145,14 +145,10 @@ int sc_archive_recall_unseen(struct sc_archive *archive, struct sc_err *err)
 /* The first offset from AT on that was neither given up nor skipped right after such rows. */
 static uint64_t skip_accepted(const struct sc_archive *archive, uint64_t at)
 {
-	struct sc_losses losses = { .latest_us = 0 };
-	const struct sc_ranges *accepted = &losses.rows[SC_LOSS_ACCEPTED];
-	struct sc_err ignored;
+	uint64_t next;
 
-	if (sc_losses_read(archive->log, &losses, &ignored) == 0)
-		while (sc_ranges_overlap(accepted, at, at + 1))
-			at = sc_archive_past(&archive->epoch, sc_ranges_reach(accepted, at));
-	sc_losses_done(&losses);
+	while ((next = sc_losses_reach(archive->log, SC_LOSS_ACCEPTED, at)) > at)
+		at = sc_archive_past(&archive->epoch, next);
 	return at;
 }
 

@@ -82,14 +82,8 @@ void sc_archive_next_epoch(const struct sc_archive *archive, struct sc_archive_e
 
 static bool is_given_up(const struct sc_log *log, uint64_t offset)
 {
-	struct sc_losses losses = { .latest_us = 0 };
-	struct sc_err ignored;
-	const bool found = sc_losses_read(log, &losses, &ignored) == 0 &&
-			   (sc_ranges_overlap(&losses.rows[SC_LOSS_ACCEPTED], offset, offset + 1) ||
-			    sc_ranges_overlap(&losses.rows[SC_LOSS_DROPPED], offset, offset + 1));
-
-	sc_losses_done(&losses);
-	return found;
+	return sc_losses_reach(log, SC_LOSS_ACCEPTED, offset) > offset ||
+	       sc_losses_reach(log, SC_LOSS_DROPPED, offset) > offset;
 }
 
 /* The start is always the offset of a row, so an offset gap before that cannot look like a loss. */

@@ -209,16 +209,11 @@ static int push_one(struct sc_archiver *archiver, const struct sc_sealed *segmen
 /* Whether this replica, or an earlier owner of the archive, has accepted the loss of these rows. */
 static bool was_accepted(struct sc_archive *archive, uint64_t first, uint64_t last)
 {
-	struct sc_losses losses = { .latest_us = 0 };
 	struct sc_err ignored;
-	bool accepted;
 
 	if (!archive->dry)
 		(void)sc_archive_losses_learn(archive, &ignored);
-	accepted = sc_losses_read(archive->log, &losses, &ignored) == 0 &&
-		   sc_ranges_reach(&losses.rows[SC_LOSS_ACCEPTED], first) > last;
-	sc_losses_done(&losses);
-	return accepted;
+	return sc_losses_reach(archive->log, SC_LOSS_ACCEPTED, first) > last;
 }
 
 /* A local log dropped these rows on request. The store of a replica still has them, and keeps all

@@ -109,6 +109,17 @@ int sc_losses_read(const struct sc_log *log, struct sc_losses *losses, struct sc
 	return rc;
 }
 
+uint64_t sc_losses_reach(const struct sc_log *log, enum sc_loss_state state, uint64_t offset)
+{
+	struct sc_losses losses = { .latest_us = 0 };
+	struct sc_err ignored;
+
+	if (sc_losses_read(log, &losses, &ignored) == 0)
+		offset = sc_ranges_reach(&losses.rows[state], offset);
+	sc_losses_done(&losses);
+	return offset;
+}
+
 static int add_entry(const struct sc_log *log, struct sc_offsets rows, enum sc_loss_state state,
 		     int64_t time_us, struct sc_err *err)
 {

@@ -42,6 +42,8 @@ enum sc_loss_state sc_loss_of(const struct sc_outage *entry, struct sc_offsets *
 /* From normalized outages. */
 int sc_losses_parse(struct sc_span text, struct sc_losses *losses, struct sc_err *err);
 int sc_losses_read(const struct sc_log *log, struct sc_losses *losses, struct sc_err *err);
+/* The first offset from OFFSET on that LOG does not record in STATE. OFFSET if the record cannot be read. */
+uint64_t sc_losses_reach(const struct sc_log *log, enum sc_loss_state state, uint64_t offset);
 /*
  * Adds an entry durably, unless it would change nothing. Only a recovery undoes an acceptance. A full disk is
  * no error, because the caller may be about to free it.
