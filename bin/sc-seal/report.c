@@ -96,8 +96,9 @@ static void words(const struct sc_round *r, const struct sc_round_step *d, char 
 			 r->o->dry_run ? "verify" : "verified", (ull)s->first, (ull)s->last);
 		break;
 	case SC_ROUND_EXPIRED:
-		snprintf(text, WORDS_MAX, "%s%s segment %llu-%llu from the archive", would,
-			 r->o->dry_run ? "remove" : "removed", (ull)s->first, (ull)s->last);
+		snprintf(text, WORDS_MAX, "%s%s %s %llu-%llu from the archive", would,
+			 r->o->dry_run ? "remove" : "removed",
+			 d->shipped ? "shipped rows" : "segment", (ull)s->first, (ull)s->last);
 		break;
 	case SC_ROUND_SHIPPED:
 		if (r->o->dry_run)

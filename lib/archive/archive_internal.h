@@ -210,6 +210,11 @@ void sc_archive_cache_write(const struct sc_archive *archive, struct sc_span lis
 size_t sc_archive_cache_count(const struct sc_log *log);
 void sc_archive_cache_drop(struct sc_archive *archive);
 
+/* archive_time.c */
+/* 1 and the first row of SHIP that was appended at or after WHEN; 0. */
+int sc_archive_time_in_piece(struct sc_archive *archive, struct sc_archive_item *ship, int64_t when_us,
+			     uint64_t *ret_offset, struct sc_err *err);
+
 /* archive_count.c */
 /* 1 if rows were appended between the archive's END and the floor of LOG; 0. */
 int sc_archive_lacks_tail(struct sc_archive *archive, uint64_t end, const struct sc_log_state *log, struct sc_err *err);

@@ -19,9 +19,8 @@ int64_t sc_archive_time(struct sc_archive *archive, uint64_t offset, int64_t tim
 	return sc_time_fixed(&archive->time_fixes, offset, time_us);
 }
 
-/* Walks SHIP: the first row appended at or after WHEN. 1, 0. */
-static int time_in_ship(struct sc_archive *archive, struct sc_archive_item *ship, int64_t when_us,
-			uint64_t *ret_offset, struct sc_err *err)
+int sc_archive_time_in_piece(struct sc_archive *archive, struct sc_archive_item *ship,
+			     int64_t when_us, uint64_t *ret_offset, struct sc_err *err)
 {
 	struct sc_archive_blocks *blocks = NULL;
 	struct sc_block block;
@@ -59,7 +58,7 @@ static int time_in_ships(struct sc_archive *archive, size_t i, int64_t when_us,
 	for (size_t j = sc_archive_at(ships->items, ships->count, from);
 	     rc == 0 && j < ships->count && ships->items[j].first < end; j++)
 		if (!ships->items[j].last_us || ships->items[j].last_us >= when_us)
-			rc = time_in_ship(archive, &ships->items[j], when_us, &at, err);
+			rc = sc_archive_time_in_piece(archive, &ships->items[j], when_us, &at, err);
 	if (rc != 1 || at >= end)
 		return rc < 0 ? rc : 0;
 	*ret_offset = at > from ? at : from; /* the segment holds the rest */

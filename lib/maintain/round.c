@@ -419,7 +419,7 @@ int sc_round_prepare_tables(const struct sc_round *r, struct sc_upkeep_job *job,
 		now.archive_failed = (jobs.failing | jobs.slipped) & SC_JOB_ARCHIVE_TABLE;
 	}
 	for (size_t i = 0; i < r->count; i++)
-		if (r->done[i].act == SC_ROUND_EXPIRED)
+		if (r->done[i].act == SC_ROUND_EXPIRED && !r->done[i].shipped)
 			now.archive_floor = r->done[i].segment.last + 1;
 	job->path = r->target->path;
 	job->store = &r->o->store;

@@ -77,6 +77,7 @@ struct sc_round_step {
 	const char *why;
 	bool foreseen;            /* in a dry run, before it is made: its size is an estimate */
 	bool unarchived;          /* removed although the archive does not have it */
+	bool shipped;             /* expired rows that were in no segment */
 	bool partly;              /* lost only where it cannot be read */
 	int tier;                 /* of a repair: SC_RETAIN_LOCAL or SC_RETAIN_ARCHIVE */
 	const char *file;         /* the metadata that it has replaced; NULL: it was of rows */

@@ -107,10 +107,14 @@ bool sc_round_has_unshipped(const struct sc_round_target *t)
 static void on_archive_step(void *arg, const struct sc_archive_step *step)
 {
 	static const int acts[] = {
-		[SC_ARCHIVE_UPLOADED] = SC_ROUND_UPLOADED, [SC_ARCHIVE_FOUND] = SC_ROUND_FOUND,
-		[SC_ARCHIVE_REMOVED] = SC_ROUND_EXPIRED,   [SC_ARCHIVE_SHIPPED] = SC_ROUND_SHIPPED,
-		[SC_ARCHIVE_LOST] = SC_ROUND_LOST,         [SC_ARCHIVE_SKIPPED] = SC_ROUND_SKIPPED,
+		[SC_ARCHIVE_UPLOADED] = SC_ROUND_UPLOADED,
+		[SC_ARCHIVE_FOUND] = SC_ROUND_FOUND,
+		[SC_ARCHIVE_REMOVED] = SC_ROUND_EXPIRED,
+		[SC_ARCHIVE_SHIPPED] = SC_ROUND_SHIPPED,
+		[SC_ARCHIVE_LOST] = SC_ROUND_LOST,
+		[SC_ARCHIVE_SKIPPED] = SC_ROUND_SKIPPED,
 		[SC_ARCHIVE_REPAIRED] = SC_ROUND_REPAIRED,
+		[SC_ARCHIVE_PIECE_EXPIRED] = SC_ROUND_EXPIRED,
 	};
 	const struct sc_sealed segment = { .first = step->first,
 					   .last = step->last,
@@ -131,6 +135,7 @@ static void on_archive_step(void *arg, const struct sc_archive_step *step)
 	sc_round_note(r, (struct sc_round_step){ .act = acts[step->act],
 						 .segment = segment,
 						 .tier = SC_RETAIN_ARCHIVE,
+						 .shipped = step->act == SC_ARCHIVE_PIECE_EXPIRED,
 						 .file = step->file });
 }
 

@@ -241,3 +241,33 @@ as_release() {
 	run -0 sc-seal c/t --archive A --take-over
 	[[ $output == *'may keep fewer rows'* ]]
 }
+
+# Rows 6 to 10 are only in a piece between two segments. They are 10 hours newer than the first.
+ship_between_segments() {
+	add 1 5
+	seq 6 10 | after 36000 36000 sc-log append -q t
+	after 36000 36000 sc-seal t --archive A --ship
+	rm -r t
+	after 36000 36000 sc-log restore -q t --archive A
+	sc-log trim t --before "$(sc-log info t --json | jq .next)"
+	seq 11 15 | after 36000 36000 sc-log append -q t
+	after 36000 36000 sc-seal t --archive A --force
+}
+
+@test "shipped rows within the age limit outlive the segment before them" {
+	ship_between_segments
+	for _ in 1 2; do after 36000 36000 sc-seal t --archive A --keep-archive 5h; done
+	after 36000 36000 sc-log check t
+	for place in t A/t; do equal "$(sc-catchup $place --payload)" "$(seq 6 15)"; done
+}
+
+@test "a dry run and -v name the shipped rows that expire" {
+	ship_between_segments
+	for limit in 1B 1h; do
+		run -0 after 72000 72000 sc-seal t --archive A --keep-archive $limit --dry-run
+		[[ $output == *'would remove shipped rows 6-10 from the archive'* ]]
+	done
+	run -0 after 72000 72000 sc-seal t --archive A --keep-archive 1h -v
+	[[ $output == *'removed shipped rows 6-10 from the archive'* ]]
+	equal "$(sc-catchup t --payload)" "$(seq 11 15)"
+}

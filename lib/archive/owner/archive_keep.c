@@ -71,6 +71,37 @@ static uint64_t floor_after(const struct sc_archive *archive, size_t drop)
 	return MAX(floor, archive->epoch.floor);
 }
 
+/*
+ * Lowers FLOOR below the pieces within the limits that lie between the DROP expired items and the next.
+ * They are last copies, and go with that segment. Rows from SINCE on are within the age limit.
+ */
+static uint64_t keep_pieces(struct sc_archive *archive, const struct sc_keep *keep,
+			    int64_t since_us, size_t drop, uint64_t floor)
+{
+	const uint64_t first = archive->items[drop - 1].last + 1, end = archive->items[drop].first;
+	uint64_t bytes = 0, offset;
+	struct sc_err ignored;
+
+	if (first >= end)
+		return floor;
+	for (size_t i = drop; i < archive->count; i++)
+		bytes += archive->items[i].bytes;
+	for (size_t i = archive->ships.count; i-- > 0 && archive->ships.items[i].last >= first;) {
+		struct sc_archive_item *piece = &archive->ships.items[i];
+
+		if (piece->first >= end)
+			continue;
+		bytes += piece->bytes;
+		if (keep->bytes && bytes > keep->bytes)
+			break;
+		if (keep->age_us &&
+		    sc_archive_time_in_piece(archive, piece, since_us, &offset, &ignored) == 0)
+			break;
+		floor = MIN(floor, MAX(piece->first, first));
+	}
+	return floor;
+}
+
 struct expiry {
 	struct sc_archiver *archiver;
 	const struct sc_keep *keep;
@@ -84,6 +115,8 @@ static int find_floor(void *arg, int64_t lag_us, uint64_t enough, uint64_t *ret_
 	struct sc_archive *archive = &e->archiver->archive;
 	const struct sc_keep *keep = e->keep;
 	int64_t now_us = e->options->now_us ? e->options->now_us : sc_wall_us();
+	const int64_t since_us = now_us - lag_us - keep->age_us;
+	uint64_t floor;
 	size_t drop;
 	int rc;
 
@@ -92,13 +125,15 @@ static int find_floor(void *arg, int64_t lag_us, uint64_t enough, uint64_t *ret_
 		if (drop && archive->items[drop - 1].folded) /* a part of it may stay */
 			rc = sc_pages_unfold_item(archive, drop - 1, err);
 		else
-			rc = keep->age_us ? count_old(archive, now_us - lag_us - keep->age_us,
-						      now_us, enough, &drop, err)
+			rc = keep->age_us ? count_old(archive, since_us, now_us, enough, &drop, err)
 					  : 0;
 	} while (rc == 1);
 	if (rc < 0)
 		return rc;
-	*ret_floor = MAX(floor_after(archive, drop), archive->record.expiring);
+	floor = floor_after(archive, drop);
+	if (drop)
+		floor = keep_pieces(archive, keep, since_us, drop, floor);
+	*ret_floor = MAX(floor, archive->record.expiring);
 	return 0;
 }
 
@@ -166,6 +201,26 @@ static int make_space(const struct expiry *e, uint64_t floor, struct sc_err *err
 	return rc < 0 ? rc : remove_below(e->archiver, floor, e->options, err);
 }
 
+/* Reports the rows from offset AT to below FLOOR that only pieces have. */
+static void report_pieces(struct sc_archive *archive, uint64_t at, uint64_t floor,
+			  const struct sc_archive_options *o)
+{
+	struct sc_archive_item item;
+	struct sc_err ignored;
+	uint64_t rows;
+
+	for (; sc_archive_object_at(archive, at, &item) && MAX(at, item.first) < floor;
+	     at = item.last + 1) {
+		const uint64_t first = MAX(at, item.first), end = MIN(item.last + 1, floor);
+
+		if (!item.piece)
+			continue;
+		/* Its name may begin in an offset gap. */
+		if (sc_archive_rows_shipped(archive, first, end, &rows, &ignored) < 0 || rows)
+			sc_archive_tell(o, SC_ARCHIVE_PIECE_EXPIRED, first, end - 1, item.bytes);
+	}
+}
+
 /* As in a new listing, pieces below FLOOR become strays, which the next push deletes. */
 static void forget_pieces(struct sc_archive *archive, uint64_t floor)
 {
@@ -186,6 +241,7 @@ static int raise_floor(void *arg, uint64_t floor, struct sc_err *err)
 	struct sc_archiver *archiver = e->archiver;
 	struct sc_archive *archive = &archiver->archive;
 	struct sc_archive_epoch now = archive->epoch;
+	const uint64_t former = now.floor;
 	size_t drop = sc_archive_item_of(archive, floor);
 	int rc;
 
@@ -196,6 +252,7 @@ static int raise_floor(void *arg, uint64_t floor, struct sc_err *err)
 		rc = sc_archive_write_epoch(archiver, &now, err);
 	if (rc < 0)
 		return rc;
+	report_pieces(archive, former, floor, e->options);
 	archive->count -= drop;
 	memmove(archive->items, archive->items + drop, archive->count * sizeof(*archive->items));
 	forget_pieces(archive, floor);
@@ -237,10 +294,12 @@ int sc_archive_keep(struct sc_archiver *archiver, const struct sc_keep *keep,
 
 	err = err ? err : &own;
 	rc = expire(archiver, keep, options, &floor, err);
-	if (rc == 0 && archive->dry)
+	if (rc == 0 && archive->dry) {
+		report_pieces(archive, archive->epoch.floor, floor, options);
 		return floor > archive->epoch.floor || archive->expired
 			       ? remove_below(archiver, floor, options, err)
 			       : 0;
+	}
 	if (rc == 0)
 		rc = sc_archive_publish(archiver, err);
 	if (archive->expired && (rc == 0 || sc_log_no_space(err))) {

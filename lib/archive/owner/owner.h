@@ -78,6 +78,7 @@ enum sc_archive_act {
 	SC_ARCHIVE_UPLOADED,      /* the segment was put there, and verified */
 	SC_ARCHIVE_FOUND,         /* it was there, and was verified: an earlier run died before it could note it */
 	SC_ARCHIVE_REMOVED,       /* the archive does not hold it any more */
+	SC_ARCHIVE_PIECE_EXPIRED, /* the same for rows that were in no segment */
 	SC_ARCHIVE_SHIPPED,       /* rows of a journal were put there, and verified */
 	SC_ARCHIVE_LOST,          /* rows that were there are not, nor does the log have them: somebody removed their objects */
 	SC_ARCHIVE_SKIPPED,       /* the log dropped these rows unarchived; the archive continues after them */
