@@ -375,6 +375,7 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 		rc = sc_keep_parse(&o->keep_local, "--keep-local", &s->round.keep, err);
 	if (rc == 0)
 		rc = sc_keep_parse(&o->keep_archive, "--keep-archive", &s->round.keep_archive, err);
+	s->round.starts_table = o->table_given && o->table.enable;
 	s->round.sync_recorded = o->supervisor != 0;
 	if (rc == 0 && o->supervisor)
 		rc = supervised_begin((pid_t)o->supervisor, &o->round, &o->table, err);

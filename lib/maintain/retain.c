@@ -428,7 +428,8 @@ bool sc_round_make_room(struct sc_round *r, struct sc_err *full)
 	    sc_seal_oldest_journal(r->target->seal, &journal, &ignored) != 1 ||
 	    sc_archive_status(log, &status, &ignored) < 0)
 		return false;
-	if (r->o->ship_given && may_stay_unsealed(log) && evict_journal(r, &journal, &state))
+	if (r->o->ship_given && !r->o->starts_table && may_stay_unsealed(log) &&
+	    evict_journal(r, &journal, &state))
 		return true;
 	sc_err_next(full, "free some disk space and retry; or %s: sc-log trim %s --before %" PRIu64,
 		    status.has_archive || r->o->archive

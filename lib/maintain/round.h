@@ -24,6 +24,7 @@ struct sc_round_options {
 	bool compact, dry_run, watch, ship_given, take_over, jump_given;
 	bool drop_unarchived, accept_loss, check_archive, move_archive, new_archive;
 	bool sync_recorded; /* use the recorded archive in every round, not only before retention */
+	bool starts_table;  /* --table was given, though the log may not record it yet */
 	uint64_t target, jump;
 	int64_t age_ms, level, ship_ms;
 	int64_t scrub_ms; /* -1: none; 0: everything, now */

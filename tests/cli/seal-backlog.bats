@@ -36,6 +36,13 @@ fill() {
 	for place in small/t A/t t; do sc-catchup "$place" | cmp - stored; done
 }
 
+@test "it keeps the rows that a new table needs" {
+	fill
+	run ! sc-seal small/t --archive A --ship --keep-local 1M --table
+	[[ $output == *'sc-log trim'* ]]
+	sc-log read small/t | cmp - stored
+}
+
 @test "if no limit releases those rows, the error advises a trim that loses none" {
 	fill
 	run -74 --separate-stderr sc-seal small/t --archive A --ship --keep-local 7d --json
