@@ -450,7 +450,9 @@ int sc_heal_scrub_archive(struct sc_round *r, struct sc_archive *archive,
 	if (rc == 0 && scrubs)
 		rc = scrub_tier(r, archive, state.next_offset,
 				state.file_bytes + state.shipped_bytes, err);
-	return rc < 0 ? rc : MIN(sc_archive_relist(archive, err), 0);
+	if (rc >= 0)
+		rc = sc_archive_relist(archive, err);
+	return MIN(rc, 0);
 }
 
 /* A watcher that has done nothing has no reason to look again. */

@@ -74,9 +74,12 @@ int sc_archive_relist(struct sc_archive *archive, struct sc_err *err)
 
 static int forget_damage(struct sc_archive *archive, size_t kept, struct sc_err *err)
 {
+	int rc;
+
 	archive->outdated |= kept < archive->damaged.count;
 	archive->damaged.count = kept;
-	return MIN(sc_archive_relist(archive, err), 0);
+	rc = sc_archive_relist(archive, err);
+	return MIN(rc, 0);
 }
 
 int sc_archive_doubt(struct sc_archive *archive, const struct sc_ranges *offsets,
