@@ -7,6 +7,7 @@
 
 #include "archive/archive_internal.h"
 #include "archive/archive_url.h"
+#include "log/report/losses.h"
 
 #define TRIED "cannot read"
 #define TAIL_MIN 2560u /* bytes of list.json: the newest hundred segments or so */
@@ -527,6 +528,20 @@ static int refresh_once(struct sc_archive *archive, bool partial, struct sc_err 
 	return rc;
 }
 
+/* An earlier release gives up the oldest rows without raising the start. */
+static bool has_given_up_start(struct sc_archive *archive)
+{
+	const uint64_t start = archive->epoch.start;
+	struct sc_losses losses = { .latest_us = 0 };
+	struct sc_err ignored;
+	const bool found = sc_archive_losses_get(archive, &losses, &ignored) == 0 &&
+			   (sc_ranges_overlap(&losses.rows[SC_LOSS_ACCEPTED], start, start + 1) ||
+			    sc_ranges_overlap(&losses.rows[SC_LOSS_DROPPED], start, start + 1));
+
+	sc_losses_done(&losses);
+	return found;
+}
+
 static int refresh(struct sc_archive *archive, bool partial, struct sc_err *err)
 {
 	int rc = refresh_once(archive, partial, err);
@@ -535,6 +550,9 @@ static int refresh(struct sc_archive *archive, bool partial, struct sc_err *err)
 		rc = refresh_once(archive, false, err);
 	if (rc == 0 && archive->no_list && sc_archive_is_writer(archive))
 		rc = sc_archive_recall_unseen(archive, err);
+	archive->start_is_stale = false;
+	if (rc == 0 && sc_archive_lost_start(archive).first)
+		archive->start_is_stale = has_given_up_start(archive);
 	return rc;
 }
 

@@ -68,6 +68,7 @@ struct sc_archive {
 	struct sc_archive_item recalled; /* for a reader: lost rows of which only its log knows */
 	uint64_t listed_next;     /* above all rows that list.json names */
 	bool no_list;             /* list.json was missing or corrupt at the last listing */
+	bool start_is_stale;      /* its record of losses has given up the row at epoch.start */
 	uint64_t listings;        /* how often ITEMS was replaced */
 	struct sc_pages pages;    /* as last read or published */
 	struct sc_pages_view view;

@@ -49,6 +49,16 @@ static int point_before(struct sc_archive *archive, size_t i, struct sc_log_poin
 	return 1;
 }
 
+uint64_t sc_archive_gap_start(const struct sc_archive *archive, uint64_t offset)
+{
+	const struct sc_archive_epoch *epoch = &archive->epoch;
+
+	for (size_t i = 0; i < epoch->burn_count; i++)
+		if (epoch->burns[i].first <= offset && offset < epoch->burns[i].next)
+			return epoch->burns[i].first;
+	return offset;
+}
+
 struct sc_offsets sc_archive_lost_start(const struct sc_archive *archive)
 {
 	const struct sc_archive_epoch *epoch = &archive->epoch;
@@ -56,8 +66,10 @@ struct sc_offsets sc_archive_lost_start(const struct sc_archive *archive)
 	struct sc_edge end = SC_EDGE(0, SC_UNCOUNTED);
 	struct sc_archive_item first;
 
+	if (!epoch->start || archive->start_is_stale)
+		return none;
 	/* A reader that cannot list sees no pieces. */
-	if (!epoch->start || !archive->can_list || !sc_archive_object_at(archive, 0, &first))
+	if (!archive->can_list || !sc_archive_object_at(archive, 0, &first))
 		return none;
 	end.offset = first.first;
 	if (archive->unseen.count)

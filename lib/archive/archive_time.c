@@ -304,7 +304,8 @@ static int tail_row(struct sc_archive *archive, size_t i, uint64_t n, uint64_t *
 	struct sc_archive_reader *reader = NULL;
 	const struct sc_archive_state kept = sc_archive_state(archive);
 	struct sc_run run;
-	uint64_t from = i ? archive->items[i - 1].last + 1 : 0, rows = 0;
+	uint64_t from = i ? archive->items[i - 1].last + 1 : sc_archive_lost_start(archive).next;
+	uint64_t rows = 0;
 	int rc;
 
 	*ret_rows = 0;
@@ -485,6 +486,8 @@ int sc_archive_row_offset(struct sc_archive *archive, uint64_t row, uint64_t *re
 	state = sc_archive_state(archive);
 	if (rc == 0)
 		at = state.next_offset;
+	if (row == 0 && sc_archive_lost_start(archive).first) /* pieces count only their own rows */
+		at = state.first_offset;
 	*ret_offset = at > state.first_offset ? at : state.first_offset;
 	return 0;
 }

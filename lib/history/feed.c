@@ -117,7 +117,7 @@ int sc_feed_open(struct sc_feed_pool *pool, const struct sc_feed_request *reques
 
 bool sc_feed_seek_result(const struct sc_feed_info *info, uint64_t *start)
 {
-	if (info->extent.first >= info->extent.next)
+	if (info->extent.first >= info->extent.next || info->is_uncounted)
 		return false;
 	/* An archive that skips the log's first row has another copy's skip, which may hide rows. */
 	if (info->start > *start) {

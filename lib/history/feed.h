@@ -46,6 +46,7 @@ struct sc_feed_seek {
 	enum { SC_FEED_BY_TIME = 1, SC_FEED_BY_ROW } by;
 	int64_t time_us; /* the first row appended at or after this time */
 	uint64_t row;    /* the row that was appended after this many others */
+	uint64_t log_start; /* the result of the same search in the log */
 };
 
 /* Nothing of it is borrowed after sc_feed_open. */
@@ -72,6 +73,7 @@ struct sc_feed_info {
 	struct sc_extent extent;  /* surveyed for FROM, unless there is a log, a seek or an age */
 	uint64_t last_offset;     /* of the last row held; 0 when none is */
 	uint64_t start;           /* FROM; for 0, the earliest */
+	bool is_uncounted;        /* a seek by row has found no count to go by */
 	bool failed;              /* there is no row to start with: sc_feed_next has the error */
 	uint64_t rows_to_damage;  /* after SC_E_DATA, if surveyed: the rows before that point, or SC_UNCOUNTED */
 };

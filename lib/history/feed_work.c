@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <time.h>
 
 #include "base/clock.h"
@@ -279,20 +280,37 @@ static int refresh(struct sc_feed_worker *worker, struct sc_feed_handle *handle,
 	return rc;
 }
 
+/* Moves FEED to the row that it seeks. */
+static int search(struct sc_feed *feed, struct sc_archive *archive, struct sc_feed_info *info,
+		  struct sc_err *err)
+{
+	const struct sc_feed_seek *seek = &feed->seek;
+	const bool by_row = seek->by == SC_FEED_BY_ROW;
+	const int rc = by_row ? sc_archive_row_offset(archive, seek->row, &feed->at, err)
+			      : sc_archive_offset_since(archive, seek->time_us, &feed->at, err);
+	const struct sc_archive_state kept = sc_archive_state(archive);
+	const uint64_t gap = sc_archive_gap_start(archive, seek->log_start);
+	struct sc_log_point start;
+
+	/* Only a former owner has rows in an offset gap. The archive's later ones are not its own. */
+	if (gap < seek->log_start)
+		feed->at = MIN(feed->at, MAX(gap, kept.first_offset));
+	if (rc == 0 && by_row && seek->row && kept.shipped && !kept.segments)
+		info->is_uncounted = sc_archive_start(archive, &start, err) != 1;
+	return rc;
+}
+
 /* What the feed learns of its archive, before it reads. */
 static int describe(struct sc_feed *feed, struct sc_feed_info *info, struct sc_err *err)
 {
-	const struct sc_feed_seek *seek = &feed->seek;
 	struct sc_archive_state state;
 	struct sc_archive *archive;
 	int rc = sc_history_archive(feed->reader, &archive, err);
 
 	if (rc < 0 || !archive)
 		return rc;
-	if (seek->by == SC_FEED_BY_ROW)
-		rc = sc_archive_row_offset(archive, seek->row, &feed->at, err);
-	else if (seek->by == SC_FEED_BY_TIME)
-		rc = sc_archive_offset_since(archive, seek->time_us, &feed->at, err);
+	if (feed->seek.by)
+		rc = search(feed, archive, info, err);
 	else if (feed->at && feed->survey)
 		rc = sc_history_survey(archive, feed->at, &info->extent, err);
 	state = sc_archive_state(archive);

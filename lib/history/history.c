@@ -9,6 +9,7 @@
 #include "archive/compare/holdings.h"
 #include "base/file.h"
 #include "log/hole.h"
+#include "log/report/losses.h"
 #include "log/seal/damage.h"
 #include "archive/archive_url.h"
 #include "history/history_internal.h"
@@ -246,11 +247,33 @@ static int locate(struct sc_history *h, const struct sc_log_state *state, uint64
 	return rc;
 }
 
+/* RC is the result of a read of the archive. Nobody is going to repair a loss that was accepted. */
+static int advise_accepted(struct sc_history *h, int rc, struct sc_err *err)
+{
+	struct sc_losses losses = { .latest_us = 0 };
+	const struct sc_offsets *rows = NULL;
+	struct sc_err ignored;
+
+	if (rc != SC_E_DATA || !err || !err->first)
+		return rc;
+	if (sc_archive_losses_get(h->archive, &losses, &ignored) == 0)
+		rows = sc_ranges_find(&losses.rows[SC_LOSS_ACCEPTED], err->first);
+	if (rows && rows->first <= err->first && err->last < rows->next) {
+		const bool has_earlier = rows->first > sc_archive_state(h->archive).first_offset;
+
+		sc_hole_advise_around(has_earlier ? rows->first - 1 : 0, err);
+	}
+	sc_losses_done(&losses);
+	return rc;
+}
+
 static int open_archive_reader(struct sc_history *h, struct sc_err *err)
 {
 	uint64_t end = h->log ? MIN(h->end, h->seam) : h->end;
+	const int rc = sc_archive_reader_open_ahead(h->archive, h->next, end, &h->archive_reader,
+						    err);
 
-	return sc_archive_reader_open_ahead(h->archive, h->next, end, &h->archive_reader, err);
+	return advise_accepted(h, rc, err);
 }
 
 /* The archive has failed with ERR. That does not matter if only an offset gap is left before the seam. */
@@ -514,6 +537,7 @@ int sc_history_next(struct sc_history *h, size_t max_bytes, struct sc_run *ret_r
 				     ? 0
 				     : sc_archive_reader_next(h->archive_reader, max_bytes, ret_run,
 							      err);
+			rc = advise_accepted(h, rc, err);
 			hint_archive(h);
 			if (rc == SC_E_DATA && pass_gap(h, err))
 				rc = 0;

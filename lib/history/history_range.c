@@ -245,6 +245,8 @@ static bool may_match_removed(struct sc_history *h, const struct sc_selection *r
 	if (h->log && sc_log_state(h->log, &state, &ignored) < 0)
 		return false;
 	if (!rows->last) {
+		if (from >= state.floor && !state.rows) /* no row is left to show their age */
+			return true;
 		if (from < state.floor && h->archive)
 			(void)sc_archive_find_row(h->archive, from, &from, &state.first_us,
 						  &ignored);
@@ -260,6 +262,7 @@ static void warn_of_removed(struct sc_history *h, const struct sc_selection *row
 {
 	const bool is_relative = rows->last || (rows->range.since_given && !rows->range.from);
 	const bool may_warn = h->settings && h->settings->warn && !h->warned_of_removed;
+	struct sc_archive_status status;
 	struct sc_err warning;
 
 	if (!is_relative || !may_warn || !may_match_removed(h, rows, from))
@@ -268,7 +271,8 @@ static void warn_of_removed(struct sc_history *h, const struct sc_selection *row
 		   "rows before offset %llu were removed and may match %s",
 		   (unsigned long long)from, rows->last ? "--last" : "--since");
 	sc_err_on(&warning, h->log ? "log" : "archive", sc_history_name(h));
-	if (h->log && !h->url)
+	if (h->log && !h->url && sc_archive_status(h->log, &status, NULL) == 0 &&
+	    status.has_archive)
 		sc_err_next(&warning, "use --archive to include archived rows");
 	h->warned_of_removed = true;
 	h->settings->warn(&warning);

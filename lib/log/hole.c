@@ -91,17 +91,26 @@ static bool is_given_up(const struct sc_log *log, uint64_t first, uint64_t last)
 	return found;
 }
 
-int sc_hole_advise_accepted(const struct sc_log *log, int rc, struct sc_err *err)
+void sc_hole_advise_around(uint64_t previous, struct sc_err *err)
 {
 	char earlier[80] = "";
 
-	if (rc != SC_E_DATA || !err || !err->last || !is_given_up(log, err->first, err->last))
-		return rc;
-	if (err->first > 1 && !is_given_up(log, err->first - 1, err->first - 1))
+	if (previous)
 		snprintf(earlier, sizeof(earlier), "stop before it with --to %" PRIu64 ", or ",
-			 err->first - 1);
+			 previous);
 	sc_err_next(err, "this loss was accepted; %scontinue after those rows with --from %" PRIu64,
 		    earlier, err->last + 1);
+}
+
+int sc_hole_advise_accepted(const struct sc_log *log, int rc, struct sc_err *err)
+{
+	if (rc == SC_E_DATA && err && err->last && is_given_up(log, err->first, err->last)) {
+		const uint64_t previous = err->first - 1;
+		const bool is_held = previous >= log->settings.floor.offset &&
+				     !is_given_up(log, previous, previous);
+
+		sc_hole_advise_around(is_held ? previous : 0, err);
+	}
 	return rc;
 }
 

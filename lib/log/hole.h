@@ -29,6 +29,8 @@
  */
 uint64_t sc_hole_end(struct sc_log *log, uint64_t offset);
 
+/* ERR names rows whose loss was accepted. PREVIOUS is the last readable offset before them, or 0. */
+void sc_hole_advise_around(uint64_t previous, struct sc_err *err);
 /* Replaces the advice in ERR if it names rows whose loss sc-seal has accepted. Returns RC. */
 int sc_hole_advise_accepted(const struct sc_log *log, int rc, struct sc_err *err);
 

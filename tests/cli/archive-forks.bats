@@ -91,6 +91,11 @@ teardown() { sc_teardown; }
 	mkdir B
 	run -0 sc-seal other/t --archive B --move-archive
 	[[ $output == *"it has deleted rows 1 to 3, "*"keep the former archive"* ]]
+	seq 4 6 | sc-log append -q other/t
+	sc-seal other/t --archive B --force
+	run -79 sc-catchup other/t --from 1
+	run -0 sc-catchup other/t --since 1h
+	[[ $output == *'rows before offset 4 were removed'* ]]
 }
 
 @test "an older copy of the owner learns of a hole that was accepted since" {
