@@ -139,6 +139,11 @@ prints() { # FIRST LAST ARGUMENT...
 		[[ $output == *'rows from offset 6 to 8'*'--from 9'* ]]
 	done
 	prints 9 10 t --from 9
+	serve server t
+	for option in "--since=$since" --last=4; do
+		run -79 sc-sub "$url/t" --catch-up --until-end "$option"
+		[[ $output == *'6 to 8'*'--from 9'* ]]
+	done
 }
 
 @test "every reader warns once if removed rows may match --since or --last" {
@@ -185,4 +190,117 @@ prints() { # FIRST LAST ARGUMENT...
 	rm -r t
 	sc-log restore -q t --archive A
 	prints 1 10 t
+}
+
+lose_trimmed_first_piece() {
+	ship 1 5
+	ship 6 10
+	rm -r t
+	sc-log restore -q t --archive A
+	trim
+	seq 11 12 | sc-log append -q t
+	rm A/t/journal/*001-*
+}
+
+@test "the rows after a missing first piece can be selected" {
+	lose_trimmed_first_piece
+	run -65 sc-catchup t
+	[[ $output == *'--from 6' ]]
+	prints 6 12 t --from 6
+	prints 9 12 t --last 4
+	prints 8 10 A/t --last 3
+	run -65 sc-catchup t --last 8
+	run -65 sc-catchup A/t --last 6
+}
+
+@test "sc-sub --last warns if the archive cannot count its rows" {
+	lose_trimmed_first_piece
+	sc-seal t --archive A --accept-loss
+	serve server t
+	run -0 --separate-stderr sc-sub "$url/t" --catch-up --last 9 --until-end
+	[[ $stderr == *'were removed and may match --last'* ]]
+}
+
+# Release ec17ee64 leaves epoch.json as it is when it gives rows up.
+@test "a start whose rows an earlier release has given up is no loss" {
+	ship 1 5 --force
+	ship 6 10 --force --keep-rows 1
+	cp A/t/epoch.json saved
+	rm "$(segment A/t 1)"
+	sc-seal t --archive A --accept-loss
+	cp saved A/t/epoch.json
+	prints 6 10 t
+	prints 6 10 A/t
+	rm -r t
+	sc-log restore -q t --archive A
+	ship 11 12
+	sc-log check t --levels
+	equal "$(jq .start A/t/epoch.json)" 6
+}
+
+@test "readers of archived rows say that a loss was accepted" {
+	for first in 1 6 11; do ship $first $((first + 4)) --force --keep-rows 1; done
+	rm "$(segment A/t 6)"
+	run -65 sc-catchup A/t
+	[[ $output != *accepted* ]]
+	sc-seal t --archive A --accept-loss
+	for place in t A/t; do
+		for from in 1 7; do
+			run -65 --separate-stderr sc-catchup $place --from $from
+			[[ $stderr == *'this loss was accepted; stop before it with --to 5, or '*'--from 11' ]]
+		done
+		prints 1 5 $place --to 5
+		prints 11 15 $place --from 11
+	done
+}
+
+@test "a restore keeps the accepted loss of the newest rows apart from its offset gap" {
+	ship 1 5 --force
+	ship 6 10 --force
+	trim
+	mv "$(segment A/t 6)" .
+	sc-seal t --archive A --accept-loss
+	for _ in 1 2 3; do
+		rm -r t
+		sc-log restore -q t --archive A
+		sc-seal t --archive A --ship
+		sc-log check t --levels
+	done
+	for option in --ship --force; do
+		ship 11 11 $option
+		sc-log check t --levels
+		for place in t A/t; do
+			run -65 --separate-stderr sc-catchup $place --payload
+			equal "$output" "$(seq 5)"
+		done
+	done
+	mv ./*.zst A/t/sealed
+	sc-seal t --archive A --scrub 0
+	prints 1 10 t --to 10
+	prints 1 10 A/t --to 10
+}
+
+@test "--since reports an accepted loss that expiry has left at the start" {
+	ship 1 5 --force
+	ship 6 10 --force
+	rm -r t "$(segment A/t 6)"
+	sc-log restore -q t --archive A --partial
+	ship 11 15 --force --accept-loss
+	sc-seal t --archive A --keep-rows 1 --keep-archive 1B
+	prints 11 15 A/t --since 1h
+	[[ $stderr == *'were removed and may match --since'* ]]
+	run -65 sc-catchup t --since 1h
+	[[ $output == *'this loss was accepted; continue after'* ]]
+}
+
+@test "an emptied log warns of --since, and advises no archive unless it has one" {
+	seq 5 | sc-log append -q --create t
+	trim
+	run -0 sc-log read t --since 1h
+	[[ $output == *'may match --since' ]]
+	ship 6 10 --force
+	trim
+	run -0 sc-log read t --since 1h
+	[[ $output == *'may match --since; use --archive'* ]]
+	equal "$(sc-log read t --since 1h --archive A --payload)" "$(seq 6 10)"
 }

@@ -182,9 +182,27 @@ static struct sc_floor find_floor(struct sc_restore *r, uint64_t first)
 	return (struct sc_floor){ first, floor.rows, floor.rows ? floor.bytes : 0 };
 }
 
+/* Raises *NEXT over the accepted losses of rows that only the archive had. list.json no longer names them. */
+static int include_accepted(struct sc_restore *r, uint64_t *next, struct sc_err *err)
+{
+	const struct sc_archive_epoch *epoch = &r->archive->epoch;
+	struct sc_losses losses = { .latest_us = 0 };
+	struct sc_ranges *accepted = &losses.rows[SC_LOSS_ACCEPTED];
+	const int rc = sc_archive_losses_get(r->archive, &losses, err);
+	/* An earlier restore has lowered the floor, but began its offset gap after those rows. */
+	const uint64_t gap = epoch->burn_count ? epoch->burns[epoch->burn_count - 1].first : 0;
+
+	sc_ranges_clip(accepted, *next, MAX(r->settings->floor.offset, gap));
+	if (rc == 0 && accepted->count)
+		*next = MAX(*next, accepted->items[accepted->count - 1].next);
+	sc_losses_done(&losses);
+	return rc == SC_E_DATA ? 0 : rc; /* a damaged record must not prevent a restore */
+}
+
 /*
  * With --partial, what the archive has or lists after the restored rows becomes a hole of the log. Its
  * objects stay valid, so readers still get the intact ones, and an error for the others.
+ * An accepted loss there always does, or the offset gap would hide it.
  */
 static int note_lost_end(struct sc_restore *r, struct sc_err *err)
 {
@@ -194,7 +212,10 @@ static int note_lost_end(struct sc_restore *r, struct sc_err *err)
 						{ archive->items, archive->count, 0 } };
 	uint64_t first = MAX(sc_build_end(r->build, &r->last).offset, archive->epoch.floor);
 	uint64_t next = first, oldest = UINT64_MAX;
+	const int rc = r->last ? include_accepted(r, &next, err) : 0;
 
+	if (rc < 0)
+		return rc;
 	for (size_t i = 0; r->o->partial && i < SC_COUNT(all); i++) {
 		if (!all[i].count)
 			continue;
