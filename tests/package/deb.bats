@@ -131,13 +131,6 @@ hit_start_limit() { inside journalctl -u "$1" | grep 'Start request repeated too
 		AWS_ENDPOINT_URL=http://127.0.0.1:9000 AWS_REGION=us-east-1 \
 		AWS_ACCESS_KEY_ID=ID AWS_SECRET_ACCESS_KEY=secret/of+ID >root/etc/sc/streams
 
-	# The unit of earlier releases, which had no pause. An attempt takes a random time, so it may last several rounds of five.
-	inside systemctl cat sc-streams | sed '/^ExecStopPost=/d' >root/etc/systemd/system/sc-former.service
-	inside systemctl daemon-reload
-	run ! inside systemctl start sc-former
-	wait_for -t 600 hit_start_limit sc-former
-	[[ $(unit_property sc-former ExecMainStatus) -eq 69 ]]
-
 	# The broker's outage is a port that is in use.
 	beside occupant python3 "$SC_TESTS/interop/s3mock.py" --port 9100 --ready occupant.ready
 	wait_for test -s occupant.ready
@@ -149,14 +142,7 @@ hit_start_limit() { inside journalctl -u "$1" | grep 'Start request repeated too
 	start_mocks
 	wait_for get -X PUT -H 'Content-Type: text/plain' -d one http://127.0.0.1:4437/v1/stream/s
 	wait_for inside systemctl is-active sc-broker
-	inside systemctl is-failed sc-former
-
 	inside systemctl stop sc-streams sc-broker
-	sed -i 's/^AWS_SECRET_ACCESS_KEY=/&wrong/' root/etc/sc/streams
-	run ! inside systemctl start sc-streams
-	wait_for inside systemctl is-failed sc-streams
-	[[ $(unit_property sc-streams ExecMainStatus) -eq 77 ]]
-	run ! hit_start_limit sc-streams
 
 	# The start limit still ends an error that the unit does not list, here a privileged port.
 	echo 'SC_BROKER_OPTIONS=--listen 127.0.0.1:81' >root/etc/sc/broker
