@@ -1,5 +1,6 @@
 /* A store in a bucket: an embedded node, whose leases are checked around each use of an engine. */
 #include <errno.h>
+#include <signal.h>
 
 #include "base/sys.h"
 #include "dl/dl.h"
@@ -95,9 +96,34 @@ static int list(void *node, struct sc_span prefix,
 	return leave(node, sc_ds_embedded_list(node, prefix, each, arg, err), err);
 }
 
+/*
+ * Opening and closing use libcurl in the caller's thread, and its older releases raise SIGPIPE on a
+ * broken TLS connection. Returns what was newly blocked.
+ */
+static sigset_t block_sigpipe(void)
+{
+	sigset_t blocked, before;
+
+	sigemptyset(&blocked);
+	sigaddset(&blocked, SIGPIPE);
+	pthread_sigmask(SIG_BLOCK, &blocked, &before);
+	if (sigismember(&before, SIGPIPE))
+		sigemptyset(&blocked);
+	return blocked;
+}
+
+static void discard_and_unblock(const sigset_t *blocked)
+{
+	(void)sigtimedwait(blocked, NULL, &(struct timespec){ 0 });
+	pthread_sigmask(SIG_UNBLOCK, blocked, NULL);
+}
+
 static void close_state(void *node)
 {
+	sigset_t blocked = block_sigpipe();
+
 	sc_ds_embedded_close(node);
+	discard_and_unblock(&blocked);
 }
 
 static const struct sc_api_backend backend = {
@@ -161,6 +187,7 @@ static int open_node(struct sc_streams *store, const struct sc_streams_bucket_op
 		.engine = sc_api_store_settings(store),
 	};
 	struct sc_ds_embedded *node = NULL;
+	sigset_t blocked = block_sigpipe();
 	int rc = check_options(&options, err);
 
 	if (rc == 0)
@@ -169,6 +196,7 @@ static int open_node(struct sc_streams *store, const struct sc_streams_bucket_op
 		rc = take_cache(store, err);
 	if (rc == 0)
 		rc = sc_ds_embedded_open(&options, &node, err);
+	discard_and_unblock(&blocked);
 	store->state = node;
 	return rc;
 }

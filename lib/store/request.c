@@ -296,12 +296,16 @@ static int on_progress(void *arg, curl_off_t down_total, curl_off_t down, curl_o
 	return t->stopped;
 }
 
-/* Otherwise the kernel accepts megabytes at once, and a slow upload seems to stand still. */
+/* Without a limit the kernel accepts megabytes at once, and a slow upload seems to stand still. */
 static int on_socket(void *arg, curl_socket_t fd, curlsocktype purpose)
 {
-	(void)arg;
+	const struct turn *t = arg;
+
 	(void)purpose;
-	(void)setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &(int){ UNSENT_MAX }, sizeof(int));
+	(void)fcntl(fd, F_SETFD, FD_CLOEXEC);
+	if (t->link->settings->watch)
+		(void)setsockopt(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &(int){ UNSENT_MAX },
+				 sizeof(int));
 	return CURL_SOCKOPT_OK;
 }
 
@@ -380,8 +384,8 @@ static CURLcode set_all(struct turn *t, struct curl_slist *headers)
 	SC_CURL_SET(CURLOPT_NOPROGRESS, 0L);
 	SC_CURL_SET(CURLOPT_XFERINFOFUNCTION, on_progress);
 	SC_CURL_SET(CURLOPT_XFERINFODATA, t);
-	if (s->watch)
-		SC_CURL_SET(CURLOPT_SOCKOPTFUNCTION, on_socket);
+	SC_CURL_SET(CURLOPT_SOCKOPTFUNCTION, on_socket);
+	SC_CURL_SET(CURLOPT_SOCKOPTDATA, t);
 	if (headers)
 		SC_CURL_SET(CURLOPT_HTTPHEADER, headers);
 	if (t->link->ca_file)
@@ -517,14 +521,6 @@ static int64_t wait_of(const struct sc_store_settings *s, unsigned tries, const 
 	return wait < s->backoff_max_ms ? wait : s->backoff_max_ms;
 }
 
-static int on_transfer_socket(void *arg, curl_socket_t fd, curlsocktype purpose)
-{
-	(void)arg;
-	(void)purpose;
-	(void)fcntl(fd, F_SETFD, FD_CLOEXEC);
-	return CURL_SOCKOPT_OK;
-}
-
 static int prepare(const struct sc_link *link, const struct sc_request *request,
 		   sc_request_judge *judge, struct sc_err *err)
 {
@@ -544,7 +540,6 @@ static int prepare(const struct sc_link *link, const struct sc_request *request,
 		sc_request_transfer_free(t);
 		return sc_err_nomem(err, request->tried);
 	}
-	link->lib->easy_setopt(t->turn.link->curl, CURLOPT_SOCKOPTFUNCTION, on_transfer_socket);
 	link->lib->easy_setopt(t->turn.link->curl, CURLOPT_BUFFERSIZE, TRANSFER_BUFFER);
 	/* libcurl has copied the rest. */
 	t->request = (struct sc_request){ .method = "GET",

@@ -114,3 +114,38 @@ survived() { # NAME
 	AWS_ENDPOINT_URL=$direct ./notes "$shelf" cache </dev/null >all
 	survived cut
 }
+
+@test "too few file descriptors for the shards are an error, whose limit is enough" {
+	node --shards 8
+	stop node
+	run -1 prlimit --nofile=32 ./notes "$shelf" cache </dev/null
+	[[ $output =~ 'raise RLIMIT_NOFILE (ulimit -n) to at least '([0-9]+) ]]
+	[[ $(prlimit --nofile="${BASH_REMATCH[1]}" ./notes "$shelf" cache <<<first) == first ]]
+}
+
+# Older releases of libcurl raise SIGPIPE when they use or close a broken TLS connection.
+@test "the connections raise no SIGPIPE in the program, and its children do not inherit them" {
+	cat >sockets.c <<-'END'
+		#include <fcntl.h>
+		#include <signal.h>
+		#include <stdio.h>
+		#include <sys/socket.h>
+		#include <sys/syscall.h>
+		#include <unistd.h>
+
+		int close(int fd)
+		{
+			struct sockaddr peer;
+			socklen_t len = sizeof(peer);
+
+			if (getpeername(fd, &peer, &len) == 0 && peer.sa_family == AF_INET) {
+				fputs(fcntl(fd, F_GETFD) & FD_CLOEXEC ? "private\n" : "inherited\n", stderr);
+				raise(SIGPIPE);
+			}
+			return syscall(SYS_close, fd);
+		}
+	END
+	cc -shared -fPIC -o sockets.so sockets.c
+	run -0 env --default-signal=PIPE LD_PRELOAD="$PWD/sockets.so" ./notes "$shelf" cache <<<first
+	[[ $output == *private* && $output != *inherited* ]]
+}

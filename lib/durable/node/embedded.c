@@ -4,6 +4,7 @@
 #include <poll.h>
 #include <pthread.h>
 #include <stdlib.h>
+#include <sys/resource.h>
 
 #include "base/sys.h"
 #include "durable/backend.h"
@@ -15,6 +16,8 @@
 #define LEASE_ERRORS_MAX 10               /* of one shard, during the open */
 #define FORK_COPY_MAX (UINT64_C(1) << 40) /* the highest --max-fork-copy of sc-streams */
 #define FORK_AUDIT_MS 60000
+#define FILES_BASE 128
+#define FILES_PER_SHARD 14 /* connections and cached files */
 
 struct sc_ds_embedded {
 	struct sc_ds_node *node;
@@ -202,6 +205,21 @@ static int acquire_engines(struct sc_ds_embedded *e, struct sc_err *err)
 	return sc_ds_embedded_check(e, err);
 }
 
+/* SlateDB can abort when it gets no descriptor, and the limit is the application's to raise. */
+static int check_file_limit(const struct sc_ds_node *node, struct sc_err *err)
+{
+	unsigned needed = FILES_BASE + FILES_PER_SHARD * node->descriptor.shards;
+	struct rlimit limit;
+
+	if (getrlimit(RLIMIT_NOFILE, &limit) < 0 || limit.rlim_cur >= needed)
+		return 0;
+	sc_err_set(err, SC_E_CONFIG, "cannot open", "its shards need more than %u open files",
+		   (unsigned)limit.rlim_cur);
+	sc_err_on(err, "store", node->o.store);
+	sc_err_next(err, "raise RLIMIT_NOFILE (ulimit -n) to at least %u", needed);
+	return SC_E_CONFIG;
+}
+
 static int start(struct sc_ds_embedded *e, struct sc_err *err)
 {
 	const struct sc_ds_forks_options forks = {
@@ -211,7 +229,7 @@ static int start(struct sc_ds_embedded *e, struct sc_err *err)
 		.warn = record_failure,
 		.arg = e,
 	};
-	int rc = 0;
+	int rc = check_file_limit(e->node, err);
 
 	e->shards = e->node->descriptor.shards;
 	e->node->hooks = (struct sc_ds_node_hooks){ .losing = on_losing, .arg = e };
