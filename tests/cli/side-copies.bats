@@ -531,6 +531,10 @@ leave_recovered() {
 	equal "$(stat -c %a A/t/refused/*)" 600
 	sc-log backup t bk/t
 	equal "$(stat -c %a bk/t/refused.jsonl)" 600
+	sc-log restore copy/t --archive A --copy
+	equal "$(stat -c %a copy/t/refused.jsonl)" 600
+	sc-log restore back/t --backup bk/t
+	equal "$(stat -c %a back/t/refused.jsonl)" 600
 }
 
 @test "a user who may not read the messages restores the rows, and gets the messages later" {

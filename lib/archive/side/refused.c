@@ -78,6 +78,8 @@ static int adopt(struct sync *s, struct sc_err *err)
 		else if (rc >= 0)
 			rc = sc_side_merge(&merger, name, sc_side_plan_filter(&s->plan, &s->text),
 					   err);
+		if (sc_archive_restores(s->archive))
+			sc_piece_restrict_file(s->archive, piece->hash, name);
 		if (!piece->file) /* it may overlap the next, which is then compared with it too */
 			sc_side_merger_done(&merger);
 	}

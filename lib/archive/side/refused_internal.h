@@ -36,6 +36,8 @@ int sc_pieces_write(struct sc_archiver *archiver, const struct sc_pieces *old, c
 int sc_piece_get(struct sc_archive *archive, uint64_t hash, struct sc_bytes *text, struct sc_err *err);
 int sc_piece_put(struct sc_archiver *archiver, uint64_t hash, struct sc_span text, const struct stat *original,
 		 struct sc_err *err);
+/* If the piece is a private file, makes the log's side file NAME no more readable than it. */
+void sc_piece_restrict_file(const struct sc_archive *archive, uint64_t hash, const char *name);
 /* Makes the pieces of LIST from index FIRST on no more readable than ORIGINAL. */
 void sc_pieces_restrict(struct sc_archiver *archiver, const struct sc_pieces *list, size_t first,
 			const struct stat *original);

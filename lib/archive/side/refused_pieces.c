@@ -1,9 +1,12 @@
 /* archive/side/refused_pieces.c: see archive/side/refused_internal.h. */
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <xxhash.h>
 
 #include "archive/side/refused_internal.h"
+#include "base/file.h"
+#include "base/owner.h"
 
 #define LIST "refused.json"
 #define FORMAT 1
@@ -182,6 +185,25 @@ int sc_piece_put(struct sc_archiver *archiver, uint64_t hash, struct sc_span tex
 
 	return sc_store_put_private(sc_archive_writable(archiver),
 				    key_of(&archiver->archive, hash, key), text, original, err);
+}
+
+void sc_piece_restrict_file(const struct sc_archive *archive, uint64_t hash, const char *name)
+{
+	const char *directory = sc_store_folder(archive->store);
+	char key[SC_ARCHIVE_KEY], path[PATH_MAX];
+	struct stat piece;
+	int fd;
+
+	if (!directory)
+		return;
+	snprintf(path, sizeof(path), "%s/%s", directory, key_of(archive, hash, key));
+	if (stat(path, &piece) < 0 || (piece.st_mode & S_IROTH))
+		return;
+	sc_log_file(archive->log, path, name);
+	fd = open(path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+	if (fd >= 0)
+		sc_owner_restrict(fd, &piece);
+	sc_close(&fd);
 }
 
 void sc_pieces_restrict(struct sc_archiver *archiver, const struct sc_pieces *list, size_t first,
