@@ -9,6 +9,8 @@
 #define RECORD_SEPARATOR '\x1e' /* RFC 7464 */
 #define TRIED "cannot read row"
 #define ONE_PER_LINE "expected one value per line"
+/* Objects pass through as raw text, because jq would round their numbers. */
+#define WRAP_COMMAND "jq -Rrc --unbuffered 'select(fromjson? | objects) // {\"$text\":.}'"
 
 #define IMPORT_ADVICE(first_edit) \
 	"to keep the times, use `sed '" first_edit "s/:\\?\\s/\",/; s/^/[null,\"/; s/$/]/' | " \
@@ -203,9 +205,13 @@ static enum kind classify(struct sc_span text, struct shape *shape)
 	return shape->comma ? ELEMENT : shape->closed > 1 ? CONCATENATED : UNKNOWN;
 }
 
-static int refuse(enum kind kind, struct sc_err *err)
+static int refuse(const struct sc_form *form, enum kind kind, struct sc_err *err)
 {
 	sc_err_set(err, SC_E_DATA, TRIED, "%s", kinds[kind].reason);
+	if (form->wraps && !kinds[kind].is_text)
+		return sc_err_next(
+			err, "to keep such lines as text, use `%s`; if it is all meant as JSON: %s",
+			WRAP_COMMAND, kinds[kind].hint);
 	return sc_err_next(err, "%s", kinds[kind].hint);
 }
 
@@ -243,7 +249,7 @@ static int check_open_value(struct sc_form *form, struct sc_span line, struct sc
 	form->depth = shape.depth;
 	form->last = shape.last;
 	form->certain = true;
-	return refuse(form->first == '[' ? ARRAY_PART : OBJECT_PART, err);
+	return refuse(form, form->first == '[' ? ARRAY_PART : OBJECT_PART, err);
 }
 
 int sc_form_next(struct sc_form *form, struct sc_span *line, struct sc_err *err)
@@ -323,7 +329,7 @@ void sc_form_explain(struct sc_form *form, struct sc_span line, struct sc_err *e
 					 "CP1252 -t UTF-8`");
 		return;
 	}
-	refuse(kind, err);
+	refuse(form, kind, err);
 	form->depth = shape.depth;
 	form->indent = (size_t)(text.data - line.data);
 	form->first = text.data[0];
@@ -341,6 +347,7 @@ int sc_form_wrap(struct sc_form *form, struct sc_span line, struct sc_err *err)
 	/* One bad line among rows must not stop a feed, unless it opens an indented value. */
 	bool stray = form->accepted > 1 && !is_one_of(shape.last, "{[");
 
+	form->wraps = true;
 	/* Text, such as a program's log, may quote anything. */
 	if (!was_text && !stray && !kinds[kind].is_text) {
 		sc_form_explain(form, line, err);
@@ -355,4 +362,11 @@ int sc_form_wrap(struct sc_form *form, struct sc_span line, struct sc_err *err)
 	sc_err_set(err, SC_E_DATA, TRIED, "wrapped as text: %s; %s", kinds[kind].reason,
 		   kinds[kind].hint);
 	return 1;
+}
+
+struct sc_span sc_form_text(struct sc_span line)
+{
+	while (sc_span_ends(line, SC_SPAN("\r")))
+		line.len--;
+	return line;
 }

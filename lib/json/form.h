@@ -19,6 +19,7 @@ struct sc_form {
 	const struct sc_encoding *encoding; /* if set, no line of the input is usable: stop */
 	bool started;
 	bool text;   /* a line has been wrapped as text */
+	bool wraps;  /* the caller would wrap text */
 	bool warned;
 	uint64_t accepted; /* nonempty lines that were not refused, including the current one */
 	/* A value that continues on the next line, while depth is above 0. */
@@ -35,5 +36,7 @@ void sc_form_explain(struct sc_form *form, struct sc_span line, struct sc_err *e
 /* Whether LINE, which is not JSON, may be wrapped as text. 0: yes. 1: yes, and ERR holds a warning
  * in its reason (once per input). SC_E_DATA: no, it was meant as JSON. */
 int sc_form_wrap(struct sc_form *form, struct sc_span line, struct sc_err *err);
+/* What is wrapped of LINE: all but its line end. */
+struct sc_span sc_form_text(struct sc_span line);
 
 #endif

@@ -127,7 +127,7 @@ static int unpair(struct sc_pubrow *p, struct sc_span text, struct sc_line *ret_
 	return 1;
 }
 
-static int check(struct sc_pubrow *p, struct sc_span *row, struct sc_err *err)
+static int check(struct sc_pubrow *p, struct sc_span line, struct sc_span *row, struct sc_err *err)
 {
 	struct sc_json value;
 	int rc = sc_json_scan(*row, &value, err);
@@ -139,7 +139,7 @@ static int check(struct sc_pubrow *p, struct sc_span *row, struct sc_err *err)
 		if (rc == 1)
 			p->warning = *err;
 		sc_bytes_clear(&p->row);
-		if (sc_wrap_message(*row, false, &p->row) < 0)
+		if (sc_wrap_message(sc_form_text(line), false, &p->row) < 0)
 			return sc_err_nomem(err, tried);
 		*row = sc_span(p->row.data, p->row.len);
 		return 0;
@@ -160,10 +160,13 @@ static int check(struct sc_pubrow *p, struct sc_span *row, struct sc_err *err)
 static int check_line(struct sc_pubrow *p, struct sc_span line, struct sc_span *row,
 		      struct sc_err *err)
 {
-	int rc = check(p, row, err);
+	int rc = check(p, line, row, err);
 
-	if (rc == SC_E_DATA)
-		sc_form_explain(&p->form, line, err);
+	if (rc != SC_E_DATA)
+		return rc;
+	sc_form_explain(&p->form, line, err);
+	if (!p->schema_text.len && !err->next[0] && sc_err_has_cause(err, SC_CAUSE_SYNTAX))
+		sc_err_next(err, "fix the line, or publish plain text with --wrap");
 	return rc;
 }
 

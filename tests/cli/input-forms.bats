@@ -60,3 +60,34 @@ teardown() { sc_teardown; }
 	[[ -z $output ]]
 	run -64 sc-log read t --since 2027
 }
+
+@test "plain text is refused with the advice --wrap, which keeps its white space" {
+	local writer
+
+	printf 'Error \r\n\n  \n    at f\n\tat g\t\n  {"a":1} \n' >trace
+	serve server --publish t
+	for writer in 'sc-log append t' "sc-pub $url/t"; do
+		run -65 $writer <trace
+		[[ $output == *'plain text with --wrap'* ]]
+		$writer --wrap <trace
+		diff - <(sc-log tail -n 4 --payload t) <<-'END'
+			{"$text":"Error "}
+			{"$text":"    at f"}
+			{"$text":"\tat g\t"}
+			{"a":1}
+		END
+	done
+}
+
+@test "the advice for a printed object among JSON rows stores every line" {
+	printf '{"id":9007199254740993,"p":0.10}\n{\n  port: 80\n}\nlater\n' >printed
+	run -65 sc-log append -q --wrap t <printed
+	sh -c "$(cut -d '`' -f 2 <<<"$output")" <printed | sc-log append --create --wrap u
+	diff - <(sc-log read --payload u) <<-'END'
+		{"id":9007199254740993,"p":0.10}
+		{"$text":"{"}
+		{"$text":"  port: 80"}
+		{"$text":"}"}
+		{"$text":"later"}
+	END
+}

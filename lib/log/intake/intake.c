@@ -72,9 +72,13 @@ static int refuse_line(struct sc_intake *in, struct sc_span line, uint64_t numbe
 	sc_err_on(in->err, "on line", digits);
 	sc_err_field_u64(in->err, "line", number);
 	if (in->o->bad_fd < 0 || in->form.encoding) {
+		const bool could_wrap = !in->o->wrap && !in->o->evolve && !filling(in)->schema &&
+					sc_err_has_cause(in->err, SC_CAUSE_SYNTAX);
+
 		if (!in->err->next[0])
 			sc_err_next(in->err,
-				    "fix the line, or skip invalid lines with --skip-bad FILE");
+				    "fix the line, %sor skip invalid lines with --skip-bad FILE",
+				    could_wrap ? "store plain text with --wrap, " : "");
 		return SC_E_DATA;
 	}
 	snprintf(advice, sizeof(advice), "%s", in->advised ? in->err->next : "");
@@ -100,7 +104,7 @@ static int add_wrapped(struct sc_intake *in, struct sc_batch *b, const struct sc
 		       struct sc_span text)
 {
 	struct sc_json object = { .kind = SC_JSON_OBJECT };
-	int rc = sc_form_wrap(&in->form, text, in->err);
+	int rc = sc_form_wrap(&in->form, sc_json_trim(text), in->err);
 
 	if (rc < 0)
 		return rc;
@@ -134,6 +138,7 @@ static bool has_lone_surrogate(struct sc_intake *in, struct sc_span text)
 static int add_row(struct sc_intake *in, struct sc_batch *b, const struct sc_batch_group *line,
 		   const struct sc_batch_row *row)
 {
+	const bool is_pair = row->scanned != NULL;
 	int rc;
 
 	if (!b->schema && in->o->evolve && row->json.len <= b->message_max && has_keys(row->json))
@@ -141,7 +146,7 @@ static int add_row(struct sc_intake *in, struct sc_batch *b, const struct sc_bat
 				  "no schema can be made for the row");
 	rc = sc_batch_add(b, line, row, in->err);
 	if (rc == SC_E_DATA && in->o->wrap && !b->schema && !b->oversize)
-		rc = add_wrapped(in, b, line, row->json);
+		rc = add_wrapped(in, b, line, is_pair ? row->json : sc_form_text(line->raw));
 	if (rc < 0)
 		return b->oversize ? too_long(in, b, b->oversize) : rc;
 	if (b->lens[b->count - 1] > PORTABLE_BYTES && in->o->warn_size && !in->warned_size) {
