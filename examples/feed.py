@@ -6,6 +6,10 @@
 It waits for the subscribe message {"event":"bts:subscribe",...}, acknowledges it, then sends trades, with a heartbeat now and
 then. Port 0 picks a free one; the address is the first line printed. Only Python's standard library is used. For trying only:
 a real feed is the internet's.
+
+It also has a market of 200 symbols, in Binance's shape: prices are strings, and two keys differ only in case. Request it with
+{"method":"SUBSCRIBE","params":["BTC","ETH"]}, where "*" means all symbols; UNSUBSCRIBE removes some. Each symbol has
+TRADES_PER_SECOND trades and as many quotes, with the same prices on every connection.
 """
 import asyncio
 import base64
@@ -22,6 +26,7 @@ RATE = float(sys.argv[2]) if len(sys.argv) > 2 else 10.0
 trade_ids = itertools.count(643660479)
 rng = random.Random(1)
 BACKLOG_MAX = 64 << 20
+SYMBOLS = ["BTC", "ETH", "SOL"] + [f"COIN{n}" for n in range(4, 201)]
 subscribers = set()  # all get the same trades
 sender = None  # runs while there are any
 
@@ -76,8 +81,31 @@ async def send_trades():
         await asyncio.sleep(1 / RATE)
 
 
+async def send_market(writer, wanted):
+    for n in itertools.count(1):
+        messages = [{"ping": n}]
+        for place, symbol in enumerate(SYMBOLS):
+            if symbol in wanted:
+                price = 95 + (n + place) % 10
+                messages.append({"e": "trade", "s": symbol, "t": n, "T": time.time_ns() // 1_000_000, "p": f"{price}.50"})
+                messages.append({"e": "quote", "s": symbol, "b": f"{price}.40", "a": f"{price}.60"})
+        writer.write(b"".join(map(text, messages)))
+        try:
+            await writer.drain()
+        except ConnectionError:
+            return
+        await asyncio.sleep(1 / RATE)
+
+
+def change_symbols(wanted, request):
+    named = request.get("params", [])
+    change = wanted.update if request["method"] == "SUBSCRIBE" else wanted.difference_update
+    change(SYMBOLS if "*" in named else named)
+
+
 async def serve(reader, writer):
     global sender
+    market, wanted = None, set()
     try:
         head = (await reader.readuntil(b"\r\n\r\n")).decode("latin-1")
         key = next(line.split(":", 1)[1].strip() for line in head.split("\r\n")
@@ -92,13 +120,20 @@ async def serve(reader, writer):
                 break
             if opcode == 9:
                 writer.write(frame(10, data))
-            if opcode == 1 and json.loads(data).get("event") == "bts:subscribe" and writer not in subscribers:
+            request = json.loads(data) if opcode == 1 else {}
+            if request.get("method") in ("SUBSCRIBE", "UNSUBSCRIBE"):
+                change_symbols(wanted, request)
+                writer.write(text({"result": None, "id": request.get("id")}))
+                market = market or asyncio.ensure_future(send_market(writer, wanted))
+            if request.get("event") == "bts:subscribe" and writer not in subscribers:
                 writer.write(text({"event": "bts:subscription_succeeded", "channel": "live_trades_btcusd", "data": {}}))
                 subscribers.add(writer)
                 sender = sender or asyncio.ensure_future(send_trades())
     except (asyncio.IncompleteReadError, ConnectionError, StopIteration, ValueError):
         pass
     finally:
+        if market:
+            market.cancel()
         subscribers.discard(writer)
         if sender and not subscribers:
             sender.cancel()

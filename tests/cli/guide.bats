@@ -22,15 +22,22 @@ teardown() { sc_teardown; }
 	follow_guide 03-pipelines.md
 }
 
-@test "04: a script for every row" {
+@test "04: a script for every row; a live alert does not repeat" {
 	follow_guide 04-scripts.md
+	guide print 04-scripts.md 'Alert on a price' 2 |
+		sed 's/^sc-log/exec &/; s/> 100/> 150/; s/alert.cursor/live.cursor --follow --start latest --unique .s --unique-within 1h/' >alert
+	start alert sh alert
+	wait_for test -s live.cursor
+	printf '%s\n' '{"s":"BTC"}' '{"s":"BTC","p":"'{99,200,201}'"}' | sc-log append -q data/market
+	wait_for grep -x 35 live.cursor
+	[[ $(<alert.out) == 'BTC is at 200' ]]
 }
 
 @test "04: failing scripts behave the same under sc-sub" {
 	{
 		sed '/^## /,$d' "$SC_ROOT/man/guide/04-scripts.md"
 		printf '%s\n' '```sh' 'sc-serve data/trades &' '#> ...' '#> ...listening' '```'
-		sed -n '/^## Run the script/,/^## Run it on another/p' "$SC_ROOT/man/guide/04-scripts.md" |
+		sed -n '/^## Alert/,/^## When the script/d; /^## Run the script/,/^## Run it on another/p' "$SC_ROOT/man/guide/04-scripts.md" |
 			sed 's|sc-log read data/trades|sc-sub ws://127.0.0.1:8765/trades --start earliest --until-end|; s/^#> sc-log: /#> sc-sub: .../'
 	} | install -D /dev/stdin man/guide/remote.md
 	SC_ROOT=$PWD follow_guide remote.md
@@ -102,10 +109,23 @@ heartbeats() { grep -c 'GET /trades .* 200' monitor.err; }
 
 @test "the recipes, except those that need the tools of another suite" {
 	guide list recipes.md | while read -r heading; do
-		grep -qF "'$heading'" "$SC_TESTS"/{interop/cookbook,interop/minio-guide,package/readme}.bats || echo "$heading"
+		grep -qF "'$heading'" "$SC_TESTS"/{interop/cookbook,interop/minio-guide,interop/postgresql,package/readme}.bats || echo "$heading"
 	done >headings
 	mapfile -t headings <headings
 	follow_guide recipes.md 'More recipes' "${headings[@]}"
+}
+
+@test "no line of an application ends its recording, or is changed" {
+	local heading="Record an application's output"
+
+	follow_guide recipes.md "$heading"
+	rm -r data
+	printf '%s\n' '{"id":12345678901234567890,"p":0.10}' '{"a":NaN}' '{"a":01}' '[1,2]' '' $'\tat f ' '{' '{}{}' 'a,b' 7 null >lines
+	echo 'print(open("lines").read(), end="")' >app.py
+	guide print recipes.md "$heading" 2 | sh -e
+	prints <(head -n 1 lines) sc-log read data/app --payload --count 1
+	guide print recipes.md "$heading" 3 | sh -e >text
+	prints <(tail -n +2 lines) tail -n +2 text
 }
 
 @test "the set-up finds the programs and the examples" {

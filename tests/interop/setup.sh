@@ -25,6 +25,7 @@
 #     compose    compose/                      conda-forge
 #     rclone     rclone/                       conda-forge
 #     etcd       etcd/                         conda-forge
+#     postgresql postgresql/                   conda-forge
 #     java       java/                         Maven Central: java/jars.txt; needs mvn
 #
 # "quick" is venv, wsmsg and node, which need no micromamba. Without an argument, all sets but jq and those of the
@@ -257,6 +258,7 @@ install_set() {
 	compose) conda_set compose --no-deps docker-compose=5.1.4 ;;
 	rclone) conda_set rclone --no-deps rclone=1.73.3 ;;
 	etcd) conda_set etcd --no-deps etcd=3.4.16 ;;
+	postgresql) conda_set postgresql postgresql=18.6 ;;
 	toolchain)
 		conda_set toolchain gcc=16.2.0 libcurl=8.23.0 jq=1.8.2 lmdb=0.9.35 openssl=3.6.5 \
 			xxhash=0.8.3 zlib=1.3.2 zstd=1.5.7 libwebsockets=4.3.3 expat=2.8.5
@@ -264,13 +266,14 @@ install_set() {
 		;;
 	*)
 		echo "$0: no set is named '$1'; use quick, venv, python, wsmsg, socketio, clickhouse, node, durable, yjs, s3," \
-			"seaweedfs, minio, porcupine, autobahn, promtool, mosquitto, toolchain, glibc, compose, rclone, etcd, jq or java" >&2
+			"seaweedfs, minio, porcupine, autobahn, promtool, mosquitto, toolchain, glibc, compose, rclone, etcd," \
+			"postgresql, jq or java" >&2
 		exit 64
 		;;
 	esac
 }
 
-[[ $# -gt 0 ]] || set -- quick python socketio clickhouse durable yjs s3 minio porcupine promtool mosquitto rclone etcd
+[[ $# -gt 0 ]] || set -- quick python socketio clickhouse durable yjs s3 minio porcupine promtool mosquitto rclone etcd postgresql
 for name in "$@"; do
 	install_set "$name"
 done
