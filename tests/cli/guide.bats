@@ -99,6 +99,23 @@ heartbeats() { grep -c 'GET /trades .* 200' monitor.err; }
 	done <quoted
 }
 
+@test "08: its command frees a full disk, and loses no row" {
+	mkdir data backup
+	unshare --map-root-user --mount mount -t tmpfs none data || skip "cannot mount a tmpfs"
+	guide print 08-check.md 'Free a full disk' | sed s/100M/1M/ >free
+	unshare --map-root-user --mount sh -e <<-'END'
+		mount -t tmpfs -o size=20m none data
+		seq -f '{"n":"%01000.0f"}' 30000 | sc-log append -q --create data/trades || test $? = 74
+		sc-log check data | grep 'the disk is full'
+		sc-catchup data/trades --verify >before
+		sh -e free
+		sc-catchup data/trades --verify >after
+		echo 1 | sc-log append data/trades
+		sc-log check --levels data
+	END
+	same before after
+}
+
 @test "09: order books" {
 	follow_guide 09-books.md
 }
