@@ -17,22 +17,16 @@ int sc_feed_pool_new(unsigned threads, void (*wake)(void *arg), void *arg,
 		     struct sc_feed_pool **ret_pool, struct sc_err *err)
 {
 	struct sc_feed_pool *pool = sc_calloc(1, sizeof(*pool));
-	pthread_condattr_t attr;
 
 	if (!pool)
 		return sc_err_nomem(err, TRIED);
 	pool->wake = wake;
 	pool->arg = arg;
-	pool->threads_max = threads ? threads : 1;
-	if (pool->threads_max > SC_FEED_THREADS_MAX)
-		pool->threads_max = SC_FEED_THREADS_MAX;
+	pool->threads_max = MIN(MAX(threads, 1), SC_FEED_THREADS_MAX);
 	TAILQ_INIT(&pool->queue);
 	TAILQ_INIT(&pool->ready);
 	pthread_mutex_init(&pool->lock, NULL);
-	pthread_condattr_init(&attr);
-	pthread_condattr_setclock(&attr, CLOCK_MONOTONIC);
-	pthread_cond_init(&pool->work, &attr);
-	pthread_condattr_destroy(&attr);
+	pthread_cond_init(&pool->work, NULL);
 	*ret_pool = pool;
 	return 0;
 }
@@ -110,7 +104,6 @@ int sc_feed_open(struct sc_feed_pool *pool, const struct sc_feed_request *reques
 		sc_feed_destroy(feed);
 		return sc_err_sys(err, SC_E_INTERNAL, rc, TRIED);
 	}
-	pool->feeds++;
 	*ret_feed = feed;
 	return 0;
 }
@@ -136,7 +129,6 @@ void sc_feed_close(struct sc_feed *feed)
 	if (!feed)
 		return;
 	pool = feed->pool;
-	pool->feeds--;
 	pthread_mutex_lock(&pool->lock);
 	atomic_store(&feed->closed, true);
 	sc_feed_untell(feed);

@@ -97,7 +97,6 @@ struct sc_feed_pool {
 	void (*wake)(void *arg);
 	void *arg;
 	unsigned threads_max;
-	size_t feeds; /* the loop's: open */
 
 	pthread_mutex_t lock; /* guards what follows */
 	pthread_cond_t work;  /* there is a turn to take, or the end */

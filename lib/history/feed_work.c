@@ -10,10 +10,10 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
-#include <time.h>
 
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/thread.h"
 #include "history/feed_internal.h"
 
 #define TRIED "cannot read an archive"
@@ -503,16 +503,12 @@ void sc_feed_worker_done(struct sc_feed_worker *worker)
 static void rest(struct sc_feed_worker *worker)
 {
 	struct sc_feed_pool *pool = worker->pool;
-	struct timespec until;
 
 	pool->waiting++;
-	if (worker->handles) {
-		clock_gettime(CLOCK_MONOTONIC, &until);
-		until.tv_sec += IDLE_US / 1000000;
-		pthread_cond_timedwait(&pool->work, &pool->lock, &until);
-	} else {
+	if (worker->handles)
+		sc_cond_wait_ms(&pool->work, &pool->lock, IDLE_US / 1000);
+	else
 		pthread_cond_wait(&pool->work, &pool->lock);
-	}
 	pool->waiting--;
 }
 

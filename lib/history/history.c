@@ -30,10 +30,8 @@ static int take_note(struct sc_history *h, struct sc_err *err)
 		rc = h->url ? 0 : sc_err_nomem(err, TRIED);
 	} else if (rc == SC_E_DATA) {
 		h->url = sc_span_dup(sc_span_str(""));
-		h->unknown = sc_malloc(sizeof(*h->unknown));
-		rc = h->url && h->unknown ? 0 : sc_err_nomem(err, TRIED);
-		if (rc == 0)
-			*h->unknown = why;
+		h->unknown = why;
+		rc = h->url ? 0 : sc_err_nomem(err, TRIED);
 	} else if (rc < 0 && err) {
 		*err = why;
 	}
@@ -107,7 +105,6 @@ void sc_history_close(struct sc_history *h)
 		sc_log_close(h->log);
 		free(h->url);
 	}
-	free(h->unknown);
 	free(h);
 }
 
@@ -140,10 +137,10 @@ int sc_history_look(struct sc_history *h, struct sc_archive_state *ret_state, st
 {
 	int rc = 0;
 
-	if (h->unknown) {
+	if (h->unknown.code) {
 		if (err)
-			*err = *h->unknown;
-		return h->unknown->code;
+			*err = h->unknown;
+		return h->unknown.code;
 	}
 	if (h->archive && h->stale) {
 		rc = sc_archive_refresh(h->archive, err);

@@ -13,7 +13,7 @@
 struct sc_history {
 	const struct sc_store_settings *settings;
 	char *url;                  /* where the archive is looked for; NULL: nowhere */
-	struct sc_err *unknown;     /* with an empty URL: why the log's note does not tell that */
+	struct sc_err unknown;      /* with an empty URL: why the log's note does not tell that */
 	struct sc_log *log;         /* NULL: an archive alone */
 	struct sc_archive *archive; /* NULL: not needed yet */
 	/* of the two at most one is open */
