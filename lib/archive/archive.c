@@ -13,15 +13,6 @@
 #define TAIL_MIN 2560u /* bytes of list.json: the newest hundred segments or so */
 #define TAIL_MAX (256u << 10)
 
-/* Readers treat status 500 as an outage, and retry. Only the log's maintenance can do better. */
-static void report_decay(struct sc_archive *archive)
-{
-	bool maintains = archive->log && !sc_archive_restores(archive);
-
-	sc_store_report_decay(archive->store, SC_NAME_KEY(archive, SC_ARCHIVE_EPOCH),
-			      SC_NAME_KEY(archive, SC_ARCHIVE_LOG), maintains);
-}
-
 void sc_archive_ignore(const struct sc_err *warning)
 {
 	(void)warning;
@@ -42,7 +33,9 @@ int sc_archive_connect(struct sc_archive *archive, const char *url, const char *
 	archive->watch = settings ? settings->watch : NULL;
 	if (*name)
 		snprintf(archive->prefix, sizeof(archive->prefix), "%s/", name);
-	report_decay(archive);
+	/* Readers treat status 500 as an outage, and retry. With a log, also in a restore, it can mean decay. */
+	sc_store_report_decay(archive->store, SC_NAME_KEY(archive, SC_ARCHIVE_EPOCH),
+			      SC_NAME_KEY(archive, SC_ARCHIVE_LOG), archive->log != NULL);
 	len = strlen(sc_store_url(archive->store));
 	archive->url = sc_malloc(len + strlen(name) + 2);
 	if (!archive->url)

@@ -27,7 +27,6 @@ struct sc_archive_reader {
 	struct sc_archive_segment *segment; /* one of both, or none: to be looked up */
 	struct sc_archive_blocks *blocks;
 	struct sc_archive_item item; /* which it is */
-	uint64_t first, last;        /* its rows */
 	/* of the segment that was read before: the last row, and how many were appended up to
 	 * there; last 0: not known */
 	uint64_t before_last, before_rows;
@@ -212,8 +211,7 @@ static void take_piece(struct sc_archive_reader *r, struct sc_archive_blocks *bl
 {
 	leave(r);
 	r->blocks = blocks;
-	r->first = item->first;
-	r->last = item->last;
+	r->item = *item;
 	r->joined = false;
 	r->whole = false;
 }
@@ -241,8 +239,6 @@ static void take_segment(struct sc_archive_reader *r, struct sc_archive_segment 
 	leave(r);
 	r->segment = segment;
 	r->item = *item;
-	r->first = item->first;
-	r->last = item->last;
 	r->whole = r->offset <= item->first;
 	if (r->hash)
 		XXH3_128bits_reset(r->hash);
@@ -356,7 +352,7 @@ static bool take_spare_piece(struct sc_archive_reader *r, const struct sc_err *w
 static int stand_in(struct sc_archive_reader *r, const struct sc_err *err)
 {
 	struct sc_archive_segment *segment = NULL;
-	struct sc_archive_item item = { .first = r->first, .last = r->last };
+	struct sc_archive_item item = r->item;
 	const uint64_t rows_before = r->before_last + 1 == r->offset ? r->before_rows : 0;
 
 	if (r->segment || r->blocks)
@@ -447,11 +443,11 @@ static int finish(struct sc_archive_reader *r, struct sc_err *err)
 		rc = sc_err_set(err, SC_E_DATA, TRIED,
 				"the lines do not match their checksum; the last good "
 				"offset is %llu",
-				(unsigned long long)(r->first - 1));
+				(unsigned long long)(r->item.first - 1));
 		sc_archive_err(r->archive, SC_ITEM_KEY(r->archive, &r->item), err);
-		sc_err_field_u64(err, "last_good", r->first - 1);
+		sc_err_field_u64(err, "last_good", r->item.first - 1);
 	}
-	r->before_last = r->last;
+	r->before_last = r->item.last;
 	r->before_rows = info->tie.rows_before + info->rows;
 	r->chain = info->tie.after;
 	r->chained = true;
@@ -464,11 +460,11 @@ static int finish(struct sc_archive_reader *r, struct sc_err *err)
 static int chain_at_start(struct sc_archive_reader *r, uint64_t first, struct sc_err *err)
 {
 	const struct sc_archive_items *ships = &r->archive->ships;
-	const struct sc_archive_item gap = { .first = r->first, .last = first - 1 };
+	const struct sc_archive_item gap = { .first = r->item.first, .last = first - 1 };
 	size_t j = sc_archive_at(ships->items, ships->count, r->offset);
 	int rc;
 
-	if (j == ships->count || ships->items[j].first != r->first)
+	if (j == ships->count || ships->items[j].first != r->item.first)
 		return 0;
 	rc = chain_before(r, ships->items[j].first, err);
 	if (rc != SC_E_NOLOG)
@@ -490,9 +486,9 @@ static int check_anchor(struct sc_archive_reader *r, const struct sc_block *bloc
 			struct sc_err *err)
 {
 	const uint64_t anchored = sc_blocks_anchored_rows(block, data);
-	const struct sc_archive_item gap = { .first = r->first, .last = block->first - 1 };
+	const struct sc_archive_item gap = { .first = r->item.first, .last = block->first - 1 };
 	/* The piece's name may span the gap. */
-	struct sc_edge left = SC_EDGE(MIN(r->offset, r->first), SC_UNCOUNTED);
+	struct sc_edge left = SC_EDGE(MIN(r->offset, r->item.first), SC_UNCOUNTED);
 	int rc;
 
 	if (!anchored || reaches(r, block->first))
@@ -561,7 +557,7 @@ static bool must_reopen(const struct sc_archive_reader *r, int rc)
 {
 	if (rc == SC_E_BUSY)
 		return sc_forecast_chose_version(r->ahead);
-	return rc == SC_E_NOLOG && (r->blocks ? r->gone_ship : r->gone) != r->first;
+	return rc == SC_E_NOLOG && (r->blocks ? r->gone_ship : r->gone) != r->item.first;
 }
 
 static void note_filter(struct sc_archive_reader *r, const struct sc_run *run)
@@ -657,8 +653,8 @@ static int prove(struct sc_archive_reader *r, uint64_t end, XXH3_state_t *all,
 	while (r->offset < end && (rc = sc_archive_reader_next(r, 0, &run, err)) == 1) {
 		if (run.first >= end)
 			break;
-		if (r->first != counted) {
-			counted = r->first;
+		if (r->item.first != counted) {
+			counted = r->item.first;
 			proof->segments += !r->blocks;
 			proof->journals += r->blocks != NULL;
 			if (r->segment)
@@ -670,7 +666,7 @@ static int prove(struct sc_archive_reader *r, uint64_t end, XXH3_state_t *all,
 		sc_run_truncate(&run, end);
 		sc_log_proof_add(proof, all, &run);
 	}
-	if (rc >= 0 && r->segment && r->offset > r->last)
+	if (rc >= 0 && r->segment && r->offset > r->item.last)
 		rc = finish(r, err);
 	return rc < 0 ? rc : 0;
 }

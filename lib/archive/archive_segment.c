@@ -53,15 +53,14 @@ static int check(const struct sc_archive *archive, const struct sc_archive_segme
 		 const struct sc_archive_item *item, struct sc_err *err)
 {
 	const struct sc_segment_info *info = sc_segment_info(s->inner);
-	const char *what = NULL;
 
 	if (strcmp(info->stream_id, archive->stream_id) != 0)
-		what = "it belongs to another stream, according to the archive's log.json";
-	else if (info->first != item->first || info->last != item->last)
-		what = "its offsets do not match its name";
-	if (!what)
-		return 0;
-	return sc_err_set(err, SC_E_DATA, TRIED, "%s", what);
+		return sc_err_set(
+			err, SC_E_DATA, TRIED,
+			"it belongs to another stream, according to the archive's log.json");
+	if (info->first != item->first || info->last != item->last)
+		return sc_err_set(err, SC_E_DATA, TRIED, "its offsets do not match its name");
+	return 0;
 }
 
 static int read_tail(struct sc_archive_segment *s, const struct sc_archive_item *item,

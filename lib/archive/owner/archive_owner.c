@@ -57,14 +57,12 @@ int sc_archive_write_epoch(struct sc_archiver *archiver, const struct sc_archive
 /* Characters that need no escape, whatever the machine is called. */
 static void own_host(char ret_host[SC_ARCHIVE_HOST])
 {
-	if (gethostname(ret_host, SC_ARCHIVE_HOST - 1) < 0)
+	if (gethostname(ret_host, SC_ARCHIVE_HOST - 1) < 0 || !ret_host[0])
 		snprintf(ret_host, SC_ARCHIVE_HOST, "unknown");
 	ret_host[SC_ARCHIVE_HOST - 1] = 0;
 	for (char *p = ret_host; *p; p++)
 		if (*p <= ' ' || *p >= 127 || *p == '"' || *p == '\\')
 			*p = '-';
-	if (!ret_host[0])
-		snprintf(ret_host, SC_ARCHIVE_HOST, "unknown");
 }
 
 void sc_archive_next_epoch(const struct sc_archive *archive, struct sc_archive_epoch *now)

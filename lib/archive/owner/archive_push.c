@@ -15,8 +15,6 @@
 #include "archive/compare/losses.h"
 #include "archive/owner/rebuild.h"
 
-#define TRIED "cannot archive"
-
 /* The object with exactly the offsets of SEGMENT, or NULL. */
 static const struct sc_archive_item *find_listed(const struct sc_archive *archive,
 						 const struct sc_sealed *segment)

@@ -15,7 +15,6 @@
 #include "base/search.h"
 #include "archive/owner/owner_internal.h"
 
-#define TRIED "cannot ship to the archive"
 #define SMALL (1u << 20) /* so many objects */
 #define SMALL_COUNT 256  /* that are smaller become larger ones */
 
