@@ -239,10 +239,9 @@ static int each_ship(void *arg, const struct sc_store_item *object, struct sc_er
 static int read_list(struct sc_archive *archive, struct sc_archive_found *found, struct sc_err *err)
 {
 	struct sc_json root;
-	struct sc_bytes text;
+	struct sc_bytes text = { .max = SC_ARCHIVE_JSON_MAX };
 	int rc;
 
-	sc_bytes_init(&text, SC_ARCHIVE_JSON_MAX);
 	rc = sc_archive_read_json(archive, SC_ARCHIVE_LIST, &text, &root, &found->list, err);
 	if (rc == 0)
 		rc = sc_archive_list_parse(&root, "segments", &found->named, err);

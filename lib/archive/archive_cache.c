@@ -29,14 +29,10 @@ static uint64_t hash_etag(const char *etag)
 /* False if TEXT is corrupt, or belongs to another claim on an archive. */
 static bool parse(const struct sc_archive *archive, const struct sc_bytes *text, struct cache *c)
 {
-	const char *lf = text->len ? memchr(text->data, '\n', text->len) : NULL;
+	struct sc_span list = sc_bytes_span(text);
+	const struct sc_span line = sc_span_split(&list, '\n');
 	char owner[SC_UUID_TEXT];
-	struct sc_span line, list;
 
-	if (!lf)
-		return false;
-	line = sc_span(text->data, (size_t)(lf - text->data));
-	list = sc_span(lf + 1, text->len - line.len - 1);
 	if (sc_json_scan(line, &c->header, NULL) < 0 || c->header.kind != SC_JSON_OBJECT ||
 	    !sc_meta_text(&c->header, "owner", owner, sizeof(owner)) ||
 	    !sc_json_get_i64(&c->header, "checked_us", &c->checked_us) ||
@@ -66,11 +62,10 @@ int sc_archive_cache_read(struct sc_archive *archive, struct sc_archive_items *n
 			  struct sc_archive_items *late, size_t *ret_unlisted, struct sc_err *err)
 {
 	struct sc_store_info info;
-	struct sc_bytes text;
+	struct sc_bytes text = { .max = SC_ARCHIVE_JSON_MAX };
 	struct cache cache;
 	int rc = 0;
 
-	sc_bytes_init(&text, SC_ARCHIVE_JSON_MAX);
 	if (sc_stored_read(sc_log_path(archive->log), SC_ARCHIVE_CACHE, NULL, &text, NULL) ==
 		    SC_STORED_VALID &&
 	    parse(archive, &text, &cache))
@@ -114,13 +109,12 @@ size_t sc_archive_cache_count(const struct sc_log *log)
 void sc_archive_cache_write(const struct sc_archive *archive, struct sc_span list)
 {
 	char path[PATH_MAX];
-	struct sc_bytes text;
+	struct sc_bytes text = { .max = SC_ARCHIVE_JSON_MAX };
 	struct sc_jsonw w;
 
 	if (archive->count <= LISTED || archive->unseen.count || sc_archive_restores(archive) ||
 	    !archive->list_etag[0] || archive->epoch.paged)
 		return;
-	sc_bytes_init(&text, SC_ARCHIVE_JSON_MAX);
 	w = sc_jsonw_bytes(&text);
 	sc_jsonw_object(&w, NULL);
 	sc_jsonw_str(&w, "owner", archive->record.owner);

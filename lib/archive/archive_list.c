@@ -112,13 +112,12 @@ static void bound_key(const struct sc_archive *archive, uint64_t offset,
 int sc_archive_list_range(const struct sc_archive *archive, uint64_t first, uint64_t next,
 			  struct sc_archive_items *into, struct sc_err *err)
 {
-	char prefix[SC_ARCHIVE_KEY], after[SC_ARCHIVE_KEY], before[SC_ARCHIVE_KEY];
-	const struct sc_store_listing what = { .prefix = prefix,
+	char after[SC_ARCHIVE_KEY], before[SC_ARCHIVE_KEY];
+	const struct sc_store_listing what = { .prefix = SC_NAME_KEY(archive, SC_ARCHIVE_SEALED),
 					       .after = first ? after : NULL,
 					       .before = before };
 	struct range_listing listing = { archive, next, into, false };
 
-	sc_archive_name(archive, SC_ARCHIVE_SEALED, prefix);
 	bound_key(archive, first, after);
 	bound_key(archive, next, before);
 	return sc_store_list(archive->store, &what, each_item, &listing, err);

@@ -68,10 +68,9 @@ int sc_archive_get_table_settings(struct sc_archive *archive,
 				  struct sc_tables_settings *ret_settings, struct sc_err *err)
 {
 	struct sc_tables_record record = { .settings.times = false };
-	struct sc_bytes text;
+	struct sc_bytes text = { .max = SC_TABLES_RECORD_MAX };
 	int rc;
 
-	sc_bytes_init(&text, SC_TABLES_RECORD_MAX);
 	rc = sc_store_get(archive->store, SC_NAME_KEY(archive, SC_TABLES_RECORD), &text, NULL, err);
 	if (rc == 0)
 		rc = sc_tables_record_parse(sc_bytes_span(&text), archive->stream_id, &record);

@@ -419,11 +419,9 @@ static int sealed_row(struct sc_archive *archive, uint64_t n, uint64_t *ret_offs
 		return rc;
 	after = archive->items[low].last + 1;
 	rc = tail_row(archive, low + 1, n - ends.rows_after, ret_offset, &rows, err);
-	if (rc == 0) { /* they are missing, as reading there will say */
+	if (rc == 0) /* they are missing, as reading there will say */
 		*ret_offset = after;
-		rc = 1;
-	}
-	return rc;
+	return rc < 0 ? rc : 1;
 }
 
 /* Until the reader's window includes the row that has N rows before it. */

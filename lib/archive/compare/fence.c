@@ -77,9 +77,7 @@ int sc_archive_explain(struct sc_archive *archive, int rc, struct sc_err *err)
 	sc_err_clear(&now);
 	if (sc_archive_fence(archive, &now) != SC_E_NOAUTH)
 		return rc;
-	if (err)
-		*err = now;
-	return SC_E_NOAUTH;
+	return sc_archive_pass(SC_E_NOAUTH, &now, err);
 }
 
 int sc_holdings_recheck(struct sc_archive *archive, int result, struct sc_err *err)

@@ -35,10 +35,9 @@ int sc_archive_write_epoch(struct sc_archiver *archiver, const struct sc_archive
 	struct sc_archive *archive = &archiver->archive;
 	const char *condition = archive->epoch.etag[0] ? archive->epoch.etag : SC_STORE_ABSENT;
 	struct sc_store_info info;
-	struct sc_bytes text;
+	struct sc_bytes text = { .max = 64u << 10 };
 	int rc;
 
-	sc_bytes_init(&text, 64u << 10);
 	rc = epoch_text(archive, now, &text)
 		     ? sc_err_nomem(err, TRIED)
 		     : sc_store_put(sc_archive_writable(archiver),
@@ -209,10 +208,9 @@ static int fetch_list(struct sc_archive *archive, const char *key, uint64_t *ret
 {
 	struct sc_store_info info = { .size = 0 };
 	struct sc_json root;
-	struct sc_bytes there;
+	struct sc_bytes there = { .max = SC_ARCHIVE_JSON_MAX };
 	int rc;
 
-	sc_bytes_init(&there, SC_ARCHIVE_JSON_MAX);
 	rc = sc_store_get(archive->store, key, &there, &info, err);
 	if (rc == 0 && sc_json_scan(sc_span(there.data, there.len), &root, NULL) == 0 &&
 	    sc_meta_is_intact(sc_bytes_span(&there), &root))
@@ -262,10 +260,9 @@ static int publish_once(struct sc_archiver *archiver, const struct sc_bytes *tex
 static int publish_list(struct sc_archiver *archiver, const struct sc_pages *head,
 			const struct sc_archive_items *entries, struct sc_err *err)
 {
-	struct sc_bytes text;
+	struct sc_bytes text = { .max = SC_ARCHIVE_JSON_MAX };
 	int rc = SC_E_BUSY;
 
-	sc_bytes_init(&text, SC_ARCHIVE_JSON_MAX);
 	if (list_text(&archiver->archive, head, entries, &text))
 		rc = sc_err_nomem(err, TRIED);
 	for (int i = 0; i < 3 && rc == SC_E_BUSY; i++)

@@ -16,15 +16,13 @@
 #include "archive/owner/rebuild.h"
 
 /* The object with exactly the offsets of SEGMENT, or NULL. */
-static const struct sc_archive_item *find_listed(const struct sc_archive *archive,
-						 const struct sc_sealed *segment)
+static struct sc_archive_item *find_listed(const struct sc_archive *archive,
+					   const struct sc_sealed *segment)
 {
-	size_t i = sc_archive_item_of(archive, segment->last);
+	const struct sc_archive_items listed = { archive->items, archive->count, archive->cap };
+	const struct sc_archive_item item = { .first = segment->first, .last = segment->last };
 
-	return i < archive->count && archive->items[i].first == segment->first &&
-			       archive->items[i].last == segment->last
-		       ? &archive->items[i]
-		       : NULL;
+	return sc_archive_exact(&listed, &item);
 }
 
 /* 1: the segment in FD is intact and has the rows of PROOF. 0: it has others. */
@@ -82,10 +80,8 @@ static int replace_same(struct sc_archiver *archiver, int fd, const struct sc_ar
 
 	sc_err_clear(&other);
 	rc = has_same_rows(archive, fd, item, path, key, &info, &other);
-	if (rc < 0 && sc_err_has_cause(&other, SC_CAUSE_OFFLINE)) {
-		*err = other;
-		return rc;
-	}
+	if (rc < 0 && sc_err_has_cause(&other, SC_CAUSE_OFFLINE))
+		return sc_archive_pass(rc, &other, err);
 	if (rc <= 0)
 		return SC_E_DATA; /* ERR still has the failed comparison */
 	rc = sc_archive_fence(archive, err);
@@ -155,12 +151,11 @@ static int open_intact(struct sc_archive *archive, const struct sc_sealed *segme
 static int list_verified(struct sc_archiver *archiver, const struct sc_sealed *segment,
 			 const struct sc_archive_item *item, struct sc_err *err)
 {
-	struct sc_archive_item *listed;
-	int rc = sc_archive_add(&archiver->archive, item, err);
+	const int rc = sc_archive_add(&archiver->archive, item, err);
+	struct sc_archive_item *listed = find_listed(&archiver->archive, segment);
 
-	if (rc < 0 || !find_listed(&archiver->archive, segment)) /* a larger object hides it */
+	if (rc < 0 || !listed) /* a larger object hides it */
 		return rc;
-	listed = &archiver->archive.items[sc_archive_item_of(&archiver->archive, item->last)];
 	listed->bytes = item->bytes;
 	listed->resized = false;
 	return sc_ranges_add(&archiver->uploaded, item->first, item->last + 1, err);
@@ -392,18 +387,15 @@ static int rebuild_lost(struct sc_archiver *archiver, const struct sc_archive_op
 /* Omits the offsets that a restore or takeover skipped: no object that is put back would cover them. */
 static int shelve_hole(struct sc_archive *archive, struct sc_archive_item hole, struct sc_err *err)
 {
-	const struct sc_archive_epoch *epoch = &archive->epoch;
-	struct sc_ranges assigned = { .items = NULL };
-	int rc = sc_ranges_add(&assigned, hole.first, hole.last + 1, err);
+	const uint64_t end = hole.last + 1;
+	struct sc_offsets run = { .next = hole.first };
+	int rc = 0;
 
-	for (size_t i = 0; rc == 0 && i < epoch->burn_count; i++)
-		rc = sc_ranges_remove(&assigned, epoch->burns[i].first, epoch->burns[i].next, err);
-	for (size_t i = 0; rc == 0 && i < assigned.count; i++) {
-		hole.first = assigned.items[i].first;
-		hole.last = assigned.items[i].next - 1;
+	while (rc == 0 && sc_join_next_assigned(sc_archive_facts(archive), end, &run)) {
+		hole.first = run.first;
+		hole.last = run.next - 1;
 		rc = sc_archive_shelve(&archive->unseen, &hole, err);
 	}
-	sc_ranges_done(&assigned);
 	return rc;
 }
 
@@ -499,10 +491,8 @@ int sc_archive_push(struct sc_archiver *archiver, const struct sc_archive_option
 		rc = sc_archive_publish(archiver, err);
 	if (rc == 0 && !stopped)
 		rc = sc_archive_unship(archiver, err);
-	if (rc == 0 && offline.code) {
-		*err = offline;
-		rc = offline.code;
-	}
+	if (rc == 0)
+		rc = sc_archive_pass(offline.code, &offline, err);
 	free(items);
 	return sc_archive_explain(archive, rc, err);
 }

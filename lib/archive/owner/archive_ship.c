@@ -338,8 +338,7 @@ static uint64_t first_row_of(struct sc_archive *archive, const struct sc_archive
 /* As sc_archive_is_alone. The name of PIECE may begin among rows that it never had. */
 static int is_needed(struct sc_archive *archive, struct sc_archive_item piece, struct sc_err *err)
 {
-	const size_t i = sc_archive_item_of(archive, piece.last);
-	const bool ends_in_segment = i < archive->count && archive->items[i].first <= piece.last;
+	const bool ends_in_segment = sc_archive_spans(archive, piece.last);
 	const int rc = sc_archive_is_alone(archive, &piece, err);
 
 	if (rc != 1 || !ends_in_segment)

@@ -28,11 +28,10 @@ static int sweep_unless_sealed(void *arg, const struct sc_store_item *entry, str
 
 void sc_archive_sweep_store(struct sc_archiver *archiver)
 {
-	char prefix[SC_ARCHIVE_KEY];
+	const char *prefix = SC_NAME_KEY(&archiver->archive, "");
 	const struct sc_store_listing top = { .prefix = prefix, .folders = true };
 	uint64_t removed;
 
-	sc_archive_name(&archiver->archive, "", prefix);
 	if (sc_pages_is_unchanged(&archiver->archive, &archiver->archive.pages))
 		sc_store_list(archiver->archive.store, &top, sweep_unless_sealed, archiver, NULL);
 	else

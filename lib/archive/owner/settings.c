@@ -220,14 +220,13 @@ int sc_archive_put_table_settings(struct sc_archiver *archiver,
 				  const struct sc_tables_settings *settings, struct sc_err *err)
 {
 	const char *key = SC_NAME_KEY(&archiver->archive, SC_TABLES_RECORD);
-	struct sc_bytes text;
+	struct sc_bytes text = { .max = SC_TABLES_RECORD_MAX };
 	int rc = sc_archive_fence(&archiver->archive, err);
 
 	if (rc < 0)
 		return rc;
 	if (!settings)
 		return sc_store_delete(archiver->writable, key, err);
-	sc_bytes_init(&text, SC_TABLES_RECORD_MAX);
 	if (sc_tables_record_format(archiver->archive.log,
 				    &(struct sc_tables_record){ .settings = *settings }, &text) < 0)
 		rc = sc_err_nomem(err, "cannot archive");
