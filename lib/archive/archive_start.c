@@ -36,19 +36,6 @@ static bool is_whole(const struct sc_archive *archive, size_t i)
 	return !archive->items[i].unseen && archive->items[i].first >= archive->epoch.floor;
 }
 
-static int point_before(struct sc_archive *archive, size_t i, struct sc_log_point *ret_point,
-			struct sc_err *err)
-{
-	struct sc_archive_ends ends;
-	int rc = sc_archive_peek(archive, i, &ends, err);
-
-	if (rc < 0)
-		return rc;
-	*ret_point = (struct sc_log_point){ archive->items[i].first, ends.rows_before,
-					    ends.bytes_before, archive->items[i].first_us };
-	return 1;
-}
-
 uint64_t sc_archive_gap_start(const struct sc_archive *archive, uint64_t offset)
 {
 	const struct sc_archive_epoch *epoch = &archive->epoch;
@@ -143,5 +130,11 @@ int sc_archive_unbroken_start(struct sc_archive *archive, const struct sc_keep *
 		if (rc != 0)
 			break;
 	}
-	return rc < 0 ? rc : point_before(archive, at, ret_point, err);
+	if (rc >= 0)
+		rc = sc_archive_peek(archive, at, &ends, err);
+	if (rc < 0)
+		return rc;
+	*ret_point = (struct sc_log_point){ archive->items[at].first, ends.rows_before,
+					    ends.bytes_before, archive->items[at].first_us };
+	return 1;
 }

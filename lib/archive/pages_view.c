@@ -55,12 +55,6 @@ static int relist_for_writer(struct sc_archive *archive, struct sc_err *err)
 	return rc;
 }
 
-static int relist(struct sc_archive *archive, struct sc_err *err)
-{
-	return sc_archive_is_writer(archive) ? relist_for_writer(archive, err)
-					     : sc_archive_refresh_cached(archive, err);
-}
-
 /* Adds the items for sc_pages_unfold to the view, so that they also stay unfolded. 1: one is folded. */
 static int want(struct sc_archive *archive, uint64_t first, uint64_t next, struct sc_err *err)
 {
@@ -86,7 +80,8 @@ int sc_pages_unfold(struct sc_archive *archive, uint64_t first, uint64_t next, s
 	int rc = 0;
 
 	while (rc == 0 && (rc = want(archive, first, next, err)) == 1)
-		rc = relist(archive, err);
+		rc = sc_archive_is_writer(archive) ? relist_for_writer(archive, err)
+						   : sc_archive_refresh_cached(archive, err);
 	return rc;
 }
 

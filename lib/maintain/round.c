@@ -98,11 +98,6 @@ int sc_round_keep_first(const struct sc_round *r, int first, int rc, struct sc_e
 	return rc;
 }
 
-static uint64_t target_of(const struct sc_round *r)
-{
-	return r->o->target ? r->o->target : SC_SEAL_TARGET;
-}
-
 /* Recorded damage extends to the end of a journal, but the rows in this segment were intact. */
 static int note_sealed(struct sc_damage *damage, const struct sc_sealed *s)
 {
@@ -115,12 +110,11 @@ static int note_sealed(struct sc_damage *damage, const struct sc_sealed *s)
 static void on_step(void *arg, const struct sc_seal_step *step)
 {
 	struct sc_round *r = arg;
+	const uint64_t target = r->o->target ? r->o->target : SC_SEAL_TARGET;
 	const char *why = NULL;
 
 	if (step->act == SC_SEAL_SEALED)
-		why = step->segment->bytes >= target_of(r) / 2 ? "size"
-		      : r->force                               ? "force"
-							       : "age";
+		why = step->segment->bytes >= target / 2 ? "size" : r->force ? "force" : "age";
 	if (step->act == SC_SEAL_SEALED)
 		r->short_of_memory |= note_sealed(&r->target->damage, step->segment) < 0;
 	sc_round_note(r, (struct sc_round_step){ .act = (int)step->act,

@@ -29,18 +29,14 @@ static void on_ship(void *arg, const struct sc_archive_step *step)
 	r->hooks->step(r, &d);
 }
 
-static bool is_overtaken(const struct sc_round_target *t)
-{
-	return t->overtaken && *t->overtaken;
-}
-
 static bool on_ship_progress(void *arg, uint64_t done, uint64_t total)
 {
 	const struct sc_round *r = arg;
+	const bool is_overtaken = r->target->overtaken && *r->target->overtaken;
 
 	(void)done;
 	(void)total;
-	return !sc_round_stopped(r) && !is_overtaken(r->target);
+	return !sc_round_stopped(r) && !is_overtaken;
 }
 
 /* For a replica it is no error that the leader has taken the archive over. */
@@ -543,12 +539,6 @@ bool sc_round_wants_archive(const struct sc_round *r)
 	       (expires && !sc_holdings_is_copy(r->target->log));
 }
 
-static void hint_damage(const struct sc_round *r, const struct sc_err *err)
-{
-	if (!r->o->dry_run && sc_damage_caused(err))
-		sc_damage_hint_unsealed(r->target->log);
-}
-
 int sc_round_archive(struct sc_round *r, struct sc_err *err)
 {
 	const struct sc_archive_options options = { .arg = r,
@@ -588,8 +578,9 @@ int sc_round_archive(struct sc_round *r, struct sc_err *err)
 	if (o->ship_given && r->target->archiver && !sc_round_stopped(r)) {
 		int shipped = ship_run(r, true, &now);
 
-		if (shipped < 0) /* so that the next round repairs the journal, or seals past it */
-			hint_damage(r, &now);
+		/* so that the next round repairs the journal, or seals past it */
+		if (shipped < 0 && !o->dry_run && sc_damage_caused(&now))
+			sc_damage_hint_unsealed(r->target->log);
 		if (was_handed_over(r))
 			shipped = 0;
 		r->shipped = shipped == 0;

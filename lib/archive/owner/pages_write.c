@@ -145,28 +145,22 @@ static int find_bounds(struct sc_archive *archive, const struct sc_archive_items
 	return rc;
 }
 
-/* The name follows from the text, so only a damaged page is ever overwritten with other bytes. */
-static int upload(struct sc_archiver *archiver, const struct sc_page *page,
-		  const struct sc_bytes *text, struct sc_err *err)
-{
-	char name[SC_PAGE_NAME];
-
-	sc_page_name(page, name);
-	return sc_archive_put(archiver, name, text, err);
-}
-
 static int write_page(struct sc_archiver *archiver, const struct sc_archive_items *entries,
 		      struct sc_pages *head, struct sc_err *err)
 {
 	const struct sc_page *old = sc_pages_find(&archiver->archive.pages, entries->items[0].last);
 	struct sc_bytes text = { .max = SC_ARCHIVE_JSON_MAX };
+	char name[SC_PAGE_NAME];
 	struct sc_page page;
 	int rc = sc_page_encode(archiver->archive.stream_id, entries, &text, &page, err);
 
 	if (rc == 0)
 		rc = find_bounds(&archiver->archive, entries, old, &page, err);
-	if (rc == 0 && (!old || old->damaged || old->hash != page.hash))
-		rc = upload(archiver, &page, &text, err);
+	if (rc == 0 && (!old || old->damaged || old->hash != page.hash)) {
+		/* The name follows from the text, so only a damaged page is ever overwritten with other bytes. */
+		sc_page_name(&page, name);
+		rc = sc_archive_put(archiver, name, &text, err);
+	}
 	sc_bytes_done(&text);
 	return rc < 0 ? rc : sc_pages_append(head, &page, err);
 }

@@ -258,14 +258,6 @@ static int begin_build(struct sc_restore *r, struct sc_err *err)
 	return rc;
 }
 
-/* How far the lost machine may have come since its last row that is here. */
-static uint64_t jump_of(const struct sc_restore *r, int64_t last_us)
-{
-	int64_t now_us = r->o->now_us ? r->o->now_us : sc_wall_us();
-
-	return sc_archive_jump(now_us, last_us, r->pace_us, r->pace_rows, r->o->jump);
-}
-
 static int publish_burn(struct sc_restore *r, const struct sc_archive_epoch *now,
 			struct sc_err *err)
 {
@@ -306,7 +298,9 @@ static int burn(struct sc_restore *r, struct sc_err *err)
 			return publish_burn(r, &now, err);
 		}
 	}
-	jump = jump_of(r, end.time_us);
+	/* How far the lost machine may have come since its last row that is here. */
+	jump = sc_archive_jump(r->o->now_us ? r->o->now_us : sc_wall_us(), end.time_us, r->pace_us,
+			       r->pace_rows, r->o->jump);
 	if (jump > SC_NEXT_MAX || next > SC_NEXT_MAX - jump)
 		return sc_log_refuse_skip(r->archive->log, err);
 	next += jump;
@@ -548,13 +542,13 @@ static int report_finished(struct sc_restore *r, struct sc_err *err)
 }
 
 /* The archive's owner keeps working, and deletes objects that others have replaced. */
-static int run_copy(struct sc_restore *r, const char *url, struct sc_err *err)
+static int run_copy(struct sc_restore *r, struct sc_err *err)
 {
 	char command[2 * PATH_MAX];
 	int rc;
 
 	snprintf(command, sizeof(command), "sc-log restore %s --archive %s --copy",
-		 SC_WORD(sc_log_path(r->archive->log)), url);
+		 SC_WORD(sc_log_path(r->archive->log)), r->archive->url);
 	sc_uuid(r->archive->record.owner); /* a name that owns nothing */
 	rc = sc_build_claim(r->build, "command", command, err);
 	for (int i = 0; rc >= 0; i++) {
@@ -605,7 +599,7 @@ static int restore(struct sc_restore *r, struct sc_err *err)
 	if (rc == 0)
 		rc = look(r, err);
 	if (rc == 0 && r->o->copy)
-		return run_copy(r, r->archive->url, err);
+		return run_copy(r, err);
 	sc_build_like(r->build, r->o->backup);
 	if (rc == 0)
 		rc = r->o->command ? sc_build_claim(r->build, "command", r->o->command, err)
