@@ -2,6 +2,7 @@
  * server. */
 #include <stdio.h>
 
+#include "base/plural.h"
 #include "cli/meter.h"
 #include "cli/program.h"
 #include "cli/stop.h"
@@ -215,9 +216,9 @@ static int say_end(const struct opts *o, const struct sc_source *s, struct sc_er
 		sc_say(SC_NOTICE, "'%s' ends before offset %llu", sc_history_name(s->history),
 		       (unsigned long long)next);
 	else if (s->from >= s->end && first < next && !o->consumer.cursor)
-		sc_say(SC_NOTICE, "'%s' has no rows in that range; it holds %llu to %llu",
-		       sc_history_name(s->history), (unsigned long long)first,
-		       (unsigned long long)next - 1);
+		sc_say(SC_NOTICE, "'%s' has no rows in that range; %s", sc_history_name(s->history),
+		       sc_plural_range("it holds only row", "it holds", first, next - 1, false,
+				       SC_PLURAL_BUFFER));
 	return 0;
 }
 

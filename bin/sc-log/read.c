@@ -2,6 +2,7 @@
 #include <unistd.h>
 
 #include "archive/compare/holdings.h"
+#include "base/plural.h"
 #include "history/outages.h"
 #include "pipe/local.h"
 #include "sc-log.h"
@@ -62,11 +63,10 @@ static void mention_archive(struct sc_log *log, uint64_t floor)
 	if (sc_archive_record_read(log, &record, NULL) == 0 &&
 	    sc_holdings_only_archived(log, &record, floor, &only, NULL) == 0 && only.count)
 		sc_say(SC_NOTICE,
-		       "offsets %llu to %llu are only in the archive, and are omitted; read them "
-		       "too "
-		       "with --archive %s, or with sc-catchup",
-		       (unsigned long long)only.items[0].first,
-		       (unsigned long long)only.items[only.count - 1].next - 1,
+		       "%s only in the archive, and such rows are omitted; read them too with "
+		       "--archive %s, or with sc-catchup",
+		       SC_NUMBERED_ARE("offset", only.items[0].first,
+				       only.items[only.count - 1].next - 1),
 		       SC_WORD(record.url));
 	sc_ranges_done(&only);
 	sc_archive_record_done(&record);

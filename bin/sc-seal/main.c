@@ -218,7 +218,7 @@ static const struct sc_opt options[] = {
 	  .kind = SC_OPT_FLAG,
 	  .into = INTO(round.dry_run),
 	  .help = "print what would be done, and change nothing" },
-	SC_OPT_SHORT_HELP("force keep-local archive watch dry-run"),
+	SC_OPT_SHORT_HELP("force keep-local archive ship watch dry-run"),
 	{ .name = NULL },
 };
 
@@ -406,15 +406,15 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 }
 
 static const struct sc_example examples[] = {
-	{ "In cron, every five minutes: keep a week on this disk",
-	  "sc-seal data/trades data/l2 --keep-local 7d" },
+	{ "In cron, every five minutes: back up every log in a directory",
+	  "sc-seal \"$PWD/data\" --archive \"$PWD/backup\" --ship" },
 	{ "Keep a week here and everything in a bucket",
-	  "sc-seal data/trades --archive s3://bucket/prod --keep-local 7d" },
+	  "sc-seal data/trades --archive s3://bucket/prod --ship --keep-local 7d" },
 	{ "Seal all rows now, and read them with other tools",
 	  "sc-seal --force data/trades && zstdcat data/trades/sealed/*.zst | jq -c '.[1]'" },
 	{ "As a service that loses about two seconds of rows if this host fails",
 	  "sc-seal --watch --ship 2s data/trades --archive s3://bucket/prod --keep-local 7d" },
-	{ "As a service: a week, but never over 10 GiB",
+	{ "Without a backup: delete rows for good after a week, or beyond 10 GiB",
 	  "sc-seal --watch --keep-local 7d --keep-local 10G data/trades" },
 	{ "Verify both copies now, and repair each from the other",
 	  "sc-seal data/trades --scrub 0" },

@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "base/jsonw.h"
+#include "base/plural.h"
 #include "cli/say.h"
 #include "health/health.h"
 #include "sc-seal.h"
@@ -26,9 +27,8 @@ static void seizure_words(const struct sc_round *r, char text[WORDS_MAX])
 
 	sc_time_text(s->since_us, since);
 	if (s->next > s->first)
-		snprintf(gap, sizeof(gap),
-			 ", skipping offsets %llu to %llu: the next row gets %llu", (ull)s->first,
-			 (ull)s->next - 1, (ull)s->next);
+		snprintf(gap, sizeof(gap), ", skipping %s: the next row gets %llu",
+			 SC_NUMBERED("offset", s->first, s->next - 1), (ull)s->next);
 	if (s->moved_from[0])
 		snprintf(text, WORDS_MAX, "%s the history from '%.250s', %s",
 			 r->o->dry_run ? "would copy" : "copied", s->moved_from,
@@ -55,9 +55,9 @@ static void repair_words(const struct sc_round *r, const struct sc_round_step *d
 		snprintf(text, WORDS_MAX, "%s %s%s, which was damaged or missing", verb,
 			 local ? "" : "the archive's ", d->file);
 	else
-		snprintf(text, WORDS_MAX,
-			 "%s the %s copy of rows %llu to %llu, which was damaged or missing", verb,
-			 local ? "local" : "archived", (ull)d->segment.first, (ull)d->segment.last);
+		snprintf(text, WORDS_MAX, "%s the %s copy of %s, which was damaged or missing",
+			 verb, local ? "local" : "archived",
+			 SC_NUMBERED("row", d->segment.first, d->segment.last));
 }
 
 static void words(const struct sc_round *r, const struct sc_round_step *d, char text[WORDS_MAX])
@@ -102,26 +102,24 @@ static void words(const struct sc_round *r, const struct sc_round_step *d, char 
 		break;
 	case SC_ROUND_SHIPPED:
 		if (r->o->dry_run)
-			snprintf(text, WORDS_MAX, "would ship rows %llu to %llu to the archive",
-				 (ull)s->first, (ull)s->last);
+			snprintf(text, WORDS_MAX, "would ship %s to the archive",
+				 SC_NUMBERED("row", s->first, s->last));
 		else
-			snprintf(text, WORDS_MAX,
-				 "shipped rows %llu to %llu to the archive (%llu bytes)",
-				 (ull)s->first, (ull)s->last, (ull)s->file_bytes);
+			snprintf(text, WORDS_MAX, "shipped %s to the archive (%llu bytes)",
+				 SC_NUMBERED("row", s->first, s->last), (ull)s->file_bytes);
 		break;
 	case SC_ROUND_LOST:
-		snprintf(text, WORDS_MAX,
-			 "%srows %llu to %llu are lost from both the archive and the log%s",
-			 d->partly ? "the unreadable ones of " : "", (ull)s->first, (ull)s->last,
+		snprintf(text, WORDS_MAX, "%s%s lost from both the archive and the log%s",
+			 d->partly && s->first < s->last ? "the unreadable ones of " : "",
+			 SC_NUMBERED_ARE("row", s->first, s->last),
 			 !r->o->accept_loss ? ""
 			 : r->o->dry_run    ? "; would accept the loss"
 					    : "; accepting the loss");
 		break;
 	case SC_ROUND_SKIPPED:
 		snprintf(text, WORDS_MAX,
-			 "rows %llu to %llu are neither in the log nor in the archive, which "
-			 "continues after this gap",
-			 (ull)s->first, (ull)s->last);
+			 "%s neither in the log nor in the archive, which continues after this gap",
+			 SC_NUMBERED_ARE("row", s->first, s->last));
 		break;
 	case SC_ROUND_REPAIRED:
 		repair_words(r, d, text);
@@ -206,8 +204,8 @@ static void table_words(bool dry, int table, int action, const struct sc_upkeep_
 	char rows[80] = "";
 
 	if (step->last)
-		snprintf(rows, sizeof(rows), " rows %llu to %llu %s", (ull)step->first,
-			 (ull)step->last, table_actions[action].preposition);
+		snprintf(rows, sizeof(rows), " %s %s", SC_NUMBERED("row", step->first, step->last),
+			 table_actions[action].preposition);
 	snprintf(text, WORDS_MAX, "%s%s%s the %s table", dry ? "would " : "",
 		 dry ? table_actions[action].verb : table_actions[action].past, rows,
 		 table_names[table]);
@@ -337,15 +335,34 @@ static void report_unsealed(const struct sc_round *r, enum sc_level level)
 	       r->o->archive ? " and archived" : "", age);
 }
 
+static void report_unused_archive(const struct sc_round *r, enum sc_level level)
+{
+	struct log_data *data = sc_schedule_entry_of(r)->data;
+	struct sc_archive_status archive;
+
+	if (data->noted_archive || r->o->archive || r->o->sync_recorded || r->shared)
+		return;
+	if (sc_archive_status(r->target->log, &archive, NULL) < 0 || !archive.has_archive)
+		return;
+	data->noted_archive = true;
+	sc_say(level,
+	       "log '%s': this run does not keep its archive up to date; add --archive and --ship, "
+	       "unless another job has them",
+	       r->target->path);
+}
+
 /* A person may take a successful run for a complete backup. Cron gets no such output. */
 void report_waiting(const struct sc_round *r)
 {
 	const enum sc_level level = r->o->dry_run || isatty(STDERR_FILENO) ? SC_NOTICE : SC_INFO;
 	struct sc_archive_status archive;
 
-	if (r->o->watch || !r->target->log || !sc_says(level) ||
-	    r->o->store.stop(r->o->store.stop_arg))
+	if (!r->target->log || !sc_says(level) || r->o->store.stop(r->o->store.stop_arg))
 		return;
+	if (r->o->watch) {
+		report_unused_archive(r, level);
+		return;
+	}
 	if (!r->shipped) /* otherwise the archive has them */
 		report_unsealed(r, level);
 	if (!r->o->archive && !r->uploaded && !r->shared &&

@@ -107,7 +107,7 @@ int sc_parse_size(const char *text, uint64_t *ret_bytes, struct sc_err *err)
 
 	if (!take_decimal(&at, &d))
 		return refuse(err, "a size", text,
-			      "write bytes or a unit, as in 1000, 64K or 8MiB");
+			      "write a number of bytes, or add a unit such as K, M or GiB");
 	while (*at == ' ')
 		at++;
 	if (!size_unit(at, &unit))
@@ -170,7 +170,7 @@ static const char *take_duration(const char *text, bool calendar, int64_t *ret_m
 		size_t len = 0;
 
 		if (!take_decimal(&at, &d))
-			return "write a number and a unit, as in 250ms, 30s, 5m, 1h30m or 7d";
+			return "write a number and a unit: ms, s, m, h, d or w";
 		at = skip_blanks(at);
 		while (isalpha((unsigned char)at[len]))
 			len++;
@@ -178,7 +178,7 @@ static const char *take_duration(const char *text, bool calendar, int64_t *ret_m
 		if (u == TIME_UNITS || (u < CALENDAR_UNITS && !calendar))
 			return "units are w, d, h, m, s and ms";
 		if (last != TIME_UNITS && u <= last)
-			return "write the larger unit first, and each unit once, as in 1h30m";
+			return "write the larger unit first, and each unit once";
 		if (!multiply(&d, time_units[u].ms, DURATION_MAX, &part) ||
 		    part > DURATION_MAX - sum)
 			return DURATION_HINT;

@@ -135,6 +135,32 @@ void sc_opt_limits(const struct sc_opt *o, char *ret_text, size_t size)
 		snprintf(ret_text, size, "of at least %s", min);
 }
 
+static bool in_limits(const struct sc_opt *o, int64_t value)
+{
+	return !has_limits(o) || (value >= o->min && (!has_max(o) || value <= o->max));
+}
+
+/* Lists the sizes or durations that O accepts, among the usual examples. */
+static void list_examples(const struct sc_opt *o, char *ret_text, size_t size)
+{
+	static const struct {
+		enum sc_opt_kind kind;
+		const char *text;
+		int64_t value;
+	} examples[] = {
+		{ SC_OPT_SIZE, "1000", 1000 },     { SC_OPT_SIZE, "64K", 64 << 10 },
+		{ SC_OPT_SIZE, "8MiB", 8 << 20 },  { SC_OPT_DURATION, "250ms", 250 },
+		{ SC_OPT_DURATION, "30s", 30000 }, { SC_OPT_DURATION, "1h30m", 5400000 },
+	};
+	const char *accepted[SC_COUNT(examples) + 1] = { NULL };
+	size_t count = 0;
+
+	for (size_t i = 0; i < SC_COUNT(examples); i++)
+		if (examples[i].kind == o->kind && in_limits(o, examples[i].value))
+			accepted[count++] = examples[i].text;
+	sc_opt_choices(&(struct sc_opt){ .choices = accepted }, ret_text, size);
+}
+
 void sc_opt_takes(const struct sc_opt *o, char *ret_text, size_t size)
 {
 	static const struct {
@@ -144,11 +170,10 @@ void sc_opt_takes(const struct sc_opt *o, char *ret_text, size_t size)
 		[SC_OPT_COUNT] = { "no value", "" },
 		[SC_OPT_NUMBER] = { "a number", "" },
 		[SC_OPT_OFFSET] = { "an offset", "" },
-		[SC_OPT_FACTOR] = { "a factor above 0", ", such as 2, 0.5 or 10x" },
-		[SC_OPT_SIZE] = { "a size", ", such as 1000, 64K or 8MiB" },
-		[SC_OPT_DURATION] = { "a duration", ", such as 250ms, 30s or 1h30m" },
-		[SC_OPT_TIME] = { "a time",
-				  ", such as 2026-11-30T12:00:00Z, or 10m for ten minutes ago" },
+		[SC_OPT_FACTOR] = { "a factor above 0", "2, 0.5 or 10x" },
+		[SC_OPT_SIZE] = { "a size", "" },
+		[SC_OPT_DURATION] = { "a duration", "" },
+		[SC_OPT_TIME] = { "a time", "2026-11-30T12:00:00Z, or 10m for ten minutes ago" },
 		[SC_OPT_TEXT] = { "a value", "" },
 		[SC_OPT_FILE] = { "a file name", "" },
 		[SC_OPT_CHOICE] = { "", "" },
@@ -157,18 +182,19 @@ void sc_opt_takes(const struct sc_opt *o, char *ret_text, size_t size)
 		[SC_OPT_FD] = { "the number of an open descriptor", "" },
 		[SC_OPT_TITLE] = { "no value", "" },
 	};
-	char limits[80], special[80] = "";
+	char limits[80], examples[80], special[80] = "";
+	const char *such = *kinds[o->kind].such ? kinds[o->kind].such : examples;
 
 	if (o->kind == SC_OPT_CHOICE) {
 		sc_opt_choices(o, ret_text, size);
 		return;
 	}
 	sc_opt_limits(o, limits, sizeof(limits));
+	list_examples(o, examples, sizeof(examples));
 	if (o->special)
-		snprintf(special, sizeof(special), "%s or '%s'", *kinds[o->kind].such ? "," : "",
-			 o->special);
-	snprintf(ret_text, size, "%s%s%s%s%s", kinds[o->kind].what, *limits ? " " : "", limits,
-		 kinds[o->kind].such, special);
+		snprintf(special, sizeof(special), "%s or '%s'", *such ? "," : "", o->special);
+	snprintf(ret_text, size, "%s%s%s%s%s%s", kinds[o->kind].what, *limits ? " " : "", limits,
+		 *such ? ", such as " : "", such, special);
 }
 
 /* TRIED and OBJECT say where the words came from. */
@@ -219,11 +245,6 @@ static void list_empty(const struct sc_opt *o, void *into)
 
 	free(list->items);
 	*list = (struct sc_opt_list){ 0 };
-}
-
-static bool in_limits(const struct sc_opt *o, int64_t value)
-{
-	return !has_limits(o) || (value >= o->min && (!has_max(o) || value <= o->max));
 }
 
 static bool u64_in_limits(const struct sc_opt *o, uint64_t value)

@@ -3,6 +3,7 @@
 
 #include <sys/param.h>
 
+#include "base/plural.h"
 #include "history/history.h"
 
 uint64_t sc_survey_rows_end(struct sc_archive_state kept)
@@ -106,8 +107,8 @@ int sc_survey_refuse_lost(const struct sc_archive *archive, const struct sc_log 
 	if (kept.lost_tail && !kept.shipped) /* pieces after a lost segment may be intact */
 		first = MAX(kept.lost_tail, kept.first_offset);
 	sc_err_set(err, SC_E_REFUSED, "cannot read",
-		   "neither the log nor its archive '%s' holds the rows from offset %llu to %llu",
-		   kept.url, (unsigned long long)first, (unsigned long long)next - 1);
+		   "neither the log nor its archive '%s' holds the %s", kept.url,
+		   SC_ROWS_AT(first, next - 1));
 	sc_log_err(log, err);
 	sc_err_next(err, "start after them with --from %llu", (unsigned long long)next);
 	if (first > kept.first_offset)

@@ -1,7 +1,7 @@
 /* history/verify.c: one hash over the rows of a log and its archive, except for accepted losses. */
-#include <inttypes.h>
 
 #include "archive/compare/losses.h"
+#include "base/plural.h"
 #include "history/history_internal.h"
 #include "log/proof.h"
 
@@ -41,9 +41,8 @@ static int prove_or_skip(struct verification *v, struct sc_offsets rows, struct 
 		return rc;
 	XXH3_copyState(v->all, v->saved);
 	sc_err_clear(err);
-	sc_err_set(&warning, SC_E_PARTIAL, "skipping rows of",
-		   "the loss at offsets %" PRIu64 " to %" PRIu64 " was accepted", rows.first,
-		   rows.next - 1);
+	sc_err_set(&warning, SC_E_PARTIAL, "skipping rows of", "the loss at %s was accepted",
+		   SC_NUMBERED("offset", rows.first, rows.next - 1));
 	sc_err_on(&warning, sc_history_log(v->history) ? "log" : "archive",
 		  sc_history_name(v->history));
 	sc_err_cause(&warning, SC_CAUSE_GAP);

@@ -4,14 +4,16 @@
 #include <inttypes.h>
 
 #include "base/clock.h"
+#include "base/plural.h"
 
 #define WARNING_BURST 10
 #define WARNING_INTERVAL_US 60000000
 
 static void describe(const struct sc_gaps *gaps, uint64_t last, struct sc_err *err)
 {
-	sc_err_set(err, SC_E_REFUSED, "offset gap", "no rows from %" PRIu64 " to %" PRIu64,
-		   gaps->next, last);
+	sc_err_set(err, SC_E_REFUSED, "offset gap", "%s",
+		   sc_plural_range("no row at", "no rows from", gaps->next, last, false,
+				   SC_PLURAL_BUFFER));
 	sc_err_cause(err, SC_CAUSE_GAP);
 	sc_err_range(err, gaps->next, last);
 	if (gaps->log)

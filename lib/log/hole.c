@@ -7,6 +7,7 @@
 #include <sys/param.h>
 
 #include "base/file.h"
+#include "base/plural.h"
 #include "log/format/ranges.h"
 #include "log/log_internal.h"
 #include "log/reader.h"
@@ -137,9 +138,8 @@ int sc_hole_advise_repair(const struct sc_log *log, int rc, struct sc_err *err)
 int sc_hole_error(const struct sc_log *log, uint64_t first, uint64_t next, struct sc_err *err)
 {
 	sc_err_set(err, SC_E_DATA, "cannot read",
-		   "the rows from offset %" PRIu64 " to %" PRIu64
-		   " are missing or damaged; the last good offset is %" PRIu64,
-		   first, next - 1, first - 1);
+		   "the %s %s missing or damaged; the last good offset is %" PRIu64,
+		   SC_ROWS_AT(first, next - 1), first == next - 1 ? "is" : "are", first - 1);
 	sc_log_err(log, err);
 	sc_err_field_u64(err, "last_good", first - 1);
 	sc_err_range(err, first, next - 1);

@@ -4,13 +4,13 @@
  * A push repairs the archive: see archive/owner/verify.h. Damage that remains is recorded, and its files are
  * verified again by later rounds, so that they notice one that was put back.
  */
-#include <inttypes.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
 #include "archive/compare/losses.h"
 #include "archive/owner/verify.h"
 #include "base/clock.h"
+#include "base/plural.h"
 #include "log/directory.h"
 #include "log/hole.h"
 #include "log/seal/scrub.h"
@@ -558,10 +558,9 @@ static void describe(struct sc_round *r, int tier, struct sc_offsets rows)
 	if (tier == SC_RETAIN_LOCAL && r->unrepaired.code && r->unrepaired.last >= rows.first) {
 		*err = r->unrepaired;
 	} else {
-		sc_err_set(err, SC_E_DATA, "cannot repair",
-			   "%s with offsets %" PRIu64 " to %" PRIu64 " is damaged",
+		sc_err_set(err, SC_E_DATA, "cannot repair", "%s with %s is damaged",
 			   tier == SC_RETAIN_LOCAL ? "the local file" : "the archived object",
-			   rows.first, rows.next - 1);
+			   SC_NUMBERED("offset", rows.first, rows.next - 1));
 		sc_log_err(r->target->log, err);
 		sc_err_range(err, rows.first, rows.next - 1);
 	}

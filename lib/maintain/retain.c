@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "archive/restore/restore.h"
+#include "base/plural.h"
 #include "base/sys.h"
 #include "log/seal/table_record.h"
 #include "log/segments.h"
@@ -285,9 +286,8 @@ static int check_blocked(const struct sc_round *r, const struct plan *p, struct 
 	    !sc_ranges_overlap(&r->target->damage.accepted, s->first, s->last + 1))
 		return 0;
 	sc_err_set(err, SC_E_REFUSED, "cannot apply retention to",
-		   "the damaged segment with offsets %" PRIu64 " to %" PRIu64
-		   " may have rows that the archive lacks",
-		   s->first, s->last);
+		   "the damaged segment with %s may have rows that the archive lacks",
+		   SC_NUMBERED("offset", s->first, s->last));
 	sc_log_err(r->target->log, err);
 	sc_err_next(err,
 		    "save a copy of its file, and run: sc-log trim %s --before %" PRIu64

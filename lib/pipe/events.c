@@ -8,6 +8,7 @@
 #include "base/file.h"
 #include "base/jsonw.h"
 #include "base/peer.h"
+#include "base/plural.h"
 #include "pipe/output.h"
 
 #define EVENT_MAX 8192
@@ -160,8 +161,8 @@ void sc_events_gap(struct sc_events *e, bool known, uint64_t first, uint64_t las
 	}
 	end(e);
 	if (known)
-		SAY(e, SC_LOSS, "offsets %llu to %llu are skipped: the log does not have them",
-		    (unsigned long long)first, (unsigned long long)last);
+		SAY(e, SC_LOSS, "%s skipped: the log does not have %s",
+		    SC_NUMBERED_ARE("offset", first, last), first == last ? "it" : "them");
 	else
 		SAY(e, SC_LOSS,
 		    "rows sent while the connection was down are lost: the stream has no log");
@@ -197,8 +198,8 @@ void sc_events_catch_up(struct sc_events *e, const char *url, uint64_t first, ui
 	sc_jsonw_u64(&e->w, "first", first);
 	sc_jsonw_u64(&e->w, "next", next);
 	end(e);
-	SAY(e, SC_NOTICE, "reading offsets %llu to %llu from the archive '%s'",
-	    (unsigned long long)first, (unsigned long long)next - 1, url);
+	SAY(e, SC_NOTICE, "reading %s from the archive '%s'",
+	    SC_NUMBERED("offset", first, next - 1), url);
 }
 
 void sc_events_caught_up(struct sc_events *e, uint64_t rows, uint64_t resume)
@@ -242,8 +243,8 @@ void sc_events_in_doubt(struct sc_events *e, uint64_t first, uint64_t last)
 {
 	char text[200];
 
-	snprintf(text, sizeof(text),
-		 "lines %llu to %llu were sent and not acknowledged: they may or may not be stored",
-		 (unsigned long long)first, (unsigned long long)last);
+	snprintf(text, sizeof(text), "%s %s sent and not acknowledged: %s may or may not be stored",
+		 SC_NUMBERED("line", first, last), first == last ? "was" : "were",
+		 first == last ? "it" : "they");
 	sc_events_warning(e, text);
 }

@@ -12,6 +12,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/jsonw.h"
+#include "base/plural.h"
 #include "cli/append.h"
 #include "cli/stop.h"
 #include "cli/watchdog.h"
@@ -208,10 +209,7 @@ static const char *name_run(const struct sc_exec *e, char text[static NAME_SIZE]
 	while (shown && (e->lines.data[shown] & 0xc0) == 0x80) /* inside a UTF-8 character */
 		shown--;
 	if (e->run_last)
-		snprintf(text, NAME_SIZE,
-			 e->run_first == e->run_last ? "offset %" PRIu64
-						     : "offsets %" PRIu64 " to %" PRIu64,
-			 e->run_first, e->run_last);
+		snprintf(text, NAME_SIZE, "%s", SC_NUMBERED("offset", e->run_first, e->run_last));
 	else
 		snprintf(text, NAME_SIZE, "%s %.*s%s",
 			 e->run_items > 1 ? "the batch from row" : "row", (int)shown, e->lines.data,
@@ -224,12 +222,17 @@ static void name_unfinished(const struct sc_exec *e, struct sc_err *err)
 	char rows[NAME_SIZE];
 
 	if (e->run_last) {
+		const bool is_one = e->run_first == e->run_last;
+		const char *retried = is_one ? " and is retried at the next start"
+					     : " and are retried at the next start";
+		const char *advice = is_one ? "; with --cursor, the next start would retry it"
+					    : "; with --cursor, the next start would retry them";
+
 		sc_err_field_u64(err, "first_offset", e->run_first);
 		sc_err_field_u64(err, "offset", e->run_last);
-		sc_err_next(err, "offsets %llu to %llu are not finished%s",
-			    (unsigned long long)e->run_first, (unsigned long long)e->run_last,
-			    e->o.cursor ? " and are retried at the next start"
-					: "; with --cursor, the next start would retry them");
+		sc_err_next(err, "%s not finished%s",
+			    SC_NUMBERED_ARE("offset", e->run_first, e->run_last),
+			    e->o.cursor ? retried : advice);
 	} else {
 		sc_err_next(err, "%s is not finished", name_run(e, rows));
 	}

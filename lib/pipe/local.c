@@ -10,6 +10,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/peer.h"
+#include "base/plural.h"
 #include "cli/meter.h"
 #include "cli/opt.h"
 #include "cli/stop.h"
@@ -392,9 +393,10 @@ int sc_local_close(struct sc_local *l, int rc, struct sc_err *err)
 	    sc_cursor_value(cursor_of(l), &saved) &&
 	    sc_history_bounds(history, &first, &next, NULL) == 0 && saved + 1 < first)
 		sc_err_next(err,
-			    "read offsets %" PRIu64 " to %" PRIu64 " from an archive, or skip them "
-			    "by writing %" PRIu64 " to cursor file '%s'",
-			    saved + 1, first - 1, first - 1, l->options->cursor);
+			    "read %s from an archive, or skip %s by writing %" PRIu64
+			    " to cursor file '%s'",
+			    SC_NUMBERED("offset", saved + 1, first - 1),
+			    saved + 1 == first - 1 ? "it" : "them", first - 1, l->options->cursor);
 	if (l->run.started_us)
 		end_run(l, rc, err);
 	else if (l->options && l->options->name && sc_delivery_start_failed(rc) &&

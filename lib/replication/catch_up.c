@@ -1,7 +1,7 @@
 /* replication/catch_up.c: bringing a replica up to date from the database and the archive. */
-#include <inttypes.h>
 #include <sys/param.h>
 
+#include "base/plural.h"
 #include "history/history.h"
 #include "replication/replication_internal.h"
 
@@ -12,9 +12,8 @@ static int refuse_gap(const struct sc_applier *a, uint64_t next, const struct sc
 		      const char *where, struct sc_err *err)
 {
 	sc_err_set(err, SC_E_REFUSED, "cannot replicate",
-		   "it lacks offsets %" PRIu64 " to %" PRIu64
-		   ", which the store no longer has, and %s",
-		   next, base->next - 1, where);
+		   "it lacks %s, which the store no longer has, and %s",
+		   SC_NUMBERED("offset", next, base->next - 1), where);
 	sc_log_err(a->log, err);
 	sc_err_next(err, "move the directory away to get a new replica without these rows, or copy "
 			 "another replica here");
@@ -124,9 +123,8 @@ static int fill_gap(struct sc_site *site, struct sc_applier *a, const struct sc_
 		return rc;
 	if (!url[0])
 		return refuse_gap(a, state->offset, base, "there is no archive", err);
-	site->o->say(SC_NOTICE, NULL,
-		     "reading offsets %" PRIu64 " to %" PRIu64 " from archive '%s'", state->offset,
-		     base->next - 1, url);
+	site->o->say(SC_NOTICE, NULL, "reading %s from archive '%s'",
+		     SC_NUMBERED("offset", state->offset, base->next - 1), url);
 	rc = sc_archive_open_noted(a->log, url, &settings, &archive, err);
 	if (rc == SC_E_NOLOG && sc_store_is_directory(url))
 		return refuse_gap(a, state->offset, base, "its archive is not on this machine",

@@ -9,6 +9,7 @@
 #include <stdio.h>
 
 #include "archive/owner/verify.h"
+#include "base/plural.h"
 #include "log/build/build.h"
 #include "replication/replication_internal.h"
 
@@ -51,11 +52,11 @@ static int warn_of_damage(const struct seed *s, const struct sc_archive *archive
 	int rc = sc_archive_add_findings(archive, &damage, err);
 
 	for (size_t i = 0; i < found->count && found->items[i].first < s->base.next; i++)
-		s->site->o->say(
-			SC_WARNING, NULL,
-			"the archived copy of offsets %" PRIu64 " to %" PRIu64
-			" is damaged or missing; run sc-seal --scrub 0 on the archive's owner",
-			found->items[i].first, found->items[i].next - 1);
+		s->site->o->say(SC_WARNING, NULL,
+				"the archived copy of %s is damaged or missing; run sc-seal "
+				"--scrub 0 on the archive's owner",
+				SC_NUMBERED("offset", found->items[i].first,
+					    found->items[i].next - 1));
 	sc_damage_done(&damage);
 	return rc;
 }

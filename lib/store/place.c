@@ -273,6 +273,14 @@ int sc_place_parse(const char *url, struct sc_place *ret_place, struct sc_err *e
 
 	if (strlen(url) >= URL_MAX)
 		return refused(err, NULL, "it is too long");
+	if (!strncasecmp(url, "ws:", 3) || !strncasecmp(url, "wss:", 4)) {
+		sc_err_set(err, SC_E_USAGE, "cannot use a WebSocket URL",
+			   "it names a stream, not a log or an archive");
+		return sc_err_next(
+			err,
+			"specify the log's directory or its archive, or subscribe with: sc-sub %s",
+			strpbrk(url, "@?") ? "URL" : SC_WORD(url)); /* it may hold a secret */
+	}
 	if (!scheme) /* not shown: it may hold a password */
 		return refused(err, NULL, "its scheme must be file, s3, https or http");
 	place.kind = scheme->kind;

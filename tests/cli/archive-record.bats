@@ -261,3 +261,17 @@ archive_stays_readable() {
 	sc-log trim t --before 7
 	archive_stays_readable
 }
+
+@test "a watcher without --archive reports once that it does not update the archive" {
+	echo 1 | sc-log append -q --create watched
+	mkdir copies
+	sc-seal watched --archive copies --ship
+	start watcher sc-seal -v --watch --interval 10ms --age 100ms watched
+	wait_for grep -q 'add --archive and --ship' watcher.err
+	echo 2 | sc-log append -q watched
+	wait_for grep -q 'sealed .*-2 ' watcher.err
+	stop watcher
+	[[ $(grep -c 'add --archive' watcher.err) == 1 ]]
+	run -0 sc-seal -v watched --archive copies --ship
+	[[ $output != *'add --archive'* && $(sc-catchup copies/watched) == $'[1,1]\n[2,2]' ]]
+}

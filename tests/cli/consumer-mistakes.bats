@@ -61,3 +61,18 @@ job() { timeout "$SC_WAIT_S" sc-log read t "$@"; }
 	run -0 job -c c --exec cat
 	[[ $output == *'no rows from 9 to 1048584'*'[1048585,9]' && $(<c) == 1048585 ]]
 }
+
+@test "a stream's URL in place of a log leads to sc-sub, and no secret is printed" {
+	local reader
+
+	echo 7 | sc-log append -q --create served
+	serve server served
+	run -64 sc-sql "$url/served" 'SELECT 1'
+	[[ $output == *"subscribe with: sc-sub $url/served" ]]
+	for reader in 'sc-log info' sc-catchup; do
+		run -64 $reader "$url/served"
+		[[ $(${output##*with: } --from 1 --until-end) == '[1,7]' ]]
+		run -64 $reader "$url/served?token=secret"
+		[[ $output == *'sc-sub URL' && $output != *secret* ]]
+	done
+}

@@ -20,14 +20,14 @@ picky='in=$(cat); case $in in *5*) exit 3 ;; esac; echo "$in" >>good'
 	run -0 --separate-stderr job --to 2 --exec-retries 2 --exec 'echo >>"n$SC_OFFSET"; test "$(wc -l <"n$SC_OFFSET")" = 3'
 	[[ $(<c) == 2 && $stderr == *'offset 1: it ended with status 1; retry 1 of 2 in 0.1 s'*'offset 2: '*'retry 2 of 2 in 0.2 s'* ]]
 	run -1 --separate-stderr job --exec-retries 1 --exec 'echo run; false'
-	[[ $output == $'run\nrun' && $(<c) == 2 && ${stderr_lines[-1]} == *'offsets 3 to 3 are not finished'* ]]
+	[[ $output == $'run\nrun' && $(<c) == 2 && ${stderr_lines[-1]} == *'offset 3 is not finished'* ]]
 }
 
 @test "a failing batch is narrowed to its row, and only with the new options" {
 	run -1 job --exec-rows 8 --exec "$picky"
 	[[ $(<c) == 0 && ! -e good ]]
 	run -1 job --exec-rows 8 --exec "$picky" --exec-retries 1
-	[[ $(<c) == 4 && ${lines[-1]} == *'offsets 5 to 5 are not finished'* ]]
+	[[ $(<c) == 4 && ${lines[-1]} == *'offset 5 is not finished'* ]]
 	run -1 job --exec-rows 8 --exec "$picky" --exec-skip failed
 	[[ $(<c) == 8 && $(<failed) == '[5,5]' ]]
 	same good <(sc-log read t --where '. != 5')
@@ -64,7 +64,7 @@ picky='in=$(cat); case $in in *5*) exit 3 ;; esac; echo "$in" >>good'
 	touch not-executable
 	for command in ./missing ./not-executable 'kill -KILL $$' 'sh -c "kill -TERM \$\$"; exit $?'; do
 		run -1 job --exec-rows 4 --exec "$command" --exec-skip failed
-		[[ $(<c) == 0 && ! -s failed && $output == *'no row is set aside'*'offsets 1 to 1 are not finished'* ]]
+		[[ $(<c) == 0 && ! -s failed && $output == *'no row is set aside'*'offset 1 is not finished'* ]]
 	done
 }
 

@@ -42,7 +42,7 @@ usage() {
 	usage "cannot start: --events takes the number of an open descriptor, not '77'; open the descriptor in the shell, as in 3>file" \
 		--events 77 ws://a
 	usage "cannot use the URL: it does not begin with ws://, wss:// or ws+unix:; write it as ws://HOST:PORT/NAME" http:/a
-	usage "cannot start: --max-message takes a size from 1 to 1T, such as 1000, 64K or 8MiB, not 'big'; write bytes or a unit, as in 1000, 64K or 8MiB" \
+	usage "cannot start: --max-message takes a size from 1 to 1T, such as 1000, 64K or 8MiB, not 'big'; write a number of bytes, or add a unit such as K, M or GiB" \
 		--max-message big ws://a
 	run -64 --separate-stderr sc-capture --send --quiet ws://a # a flag never swallows the next one
 	[[ $stderr == *'--send=--quiet' ]]

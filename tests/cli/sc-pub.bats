@@ -267,7 +267,7 @@ usage() {
 	wait_for has peer.out '{"a":2}'
 	stop pub
 	[[ $ended -eq 143 ]]
-	grep -q 'lines 2 to 2 were sent and not acknowledged' pub.err
+	grep -q 'line 2 was sent and not acknowledged' pub.err
 }
 
 @test "input and output that are closed, full, or gone" {

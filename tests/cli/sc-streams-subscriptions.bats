@@ -61,12 +61,12 @@ refused() { # WORDS OPTION...
 }
 
 @test "values that are no values: 64, and which ones are" {
-	local timeout='--webhook-timeout takes a duration from 1ms to 10m, such as 250ms, 30s or 1h30m'
+	local timeout='--webhook-timeout takes a duration from 1ms to 10m, such as 250ms or 30s'
 
 	refused "$timeout, not '0'" --webhook-timeout 0
 	refused "$timeout, not '601s'" --webhook-timeout 601s
 	run -64 --separate-stderr timeout 20 sc-streams --webhook-timeout soon data
-	[[ $stderr == "sc-streams: cannot start: $timeout, not 'soon'; write a number and a unit, as in 250ms, 30s, 5m, 1h30m or 7d" ]]
+	[[ $stderr == "sc-streams: cannot start: $timeout, not 'soon'; write a number and a unit: ms, s, m, h, d or w" ]]
 	refused "--max-subscriptions takes a number from 1 to 1000000, not '0'" --max-subscriptions 0
 	refused "--max-subscriptions takes a number from 1 to 1000000, not '1000001'" --max-subscriptions 1000001
 	refused "--max-subscriptions takes a number from 1 to 1000000, not 'many'" --max-subscriptions many

@@ -221,13 +221,13 @@ usage() {
 	ten
 	run -1 --separate-stderr sc-sub "$url" --cursor c --offset earliest --until-end --exec 'read -r l; echo "$SC_FIRST_OFFSET-$SC_OFFSET $l"; test $SC_OFFSET != 3'
 	[[ $output == $'1-1 [1,1]\n2-2 [2,2]\n3-3 [3,3]' && $(<c) == 2 ]]
-	[[ ${stderr_lines[-1]} == *": it ended with status 1; offsets 3 to 3 are not finished and are retried at the next start" ]]
+	[[ ${stderr_lines[-1]} == *": it ended with status 1; offset 3 is not finished and is retried at the next start" ]]
 	run -0 sc-sub "$url" --cursor c --to 4 --exec cat
 	[[ $output == $'[3,3]\n[4,4]' && $(<c) == 4 ]]
 	run -0 sc-sub "$url" --cursor c --to 6 --exec true # a command need not read
 	[[ $(<c) == 6 ]]
 	run -1 --separate-stderr sc-sub "$url" --cursor c --until-end --exec 'kill -9 $$'
-	[[ ${stderr_lines[-1]} == *": it was ended by signal 9; offsets 7 to 7 are not finished and are retried at the next start" && $(<c) == 6 ]]
+	[[ ${stderr_lines[-1]} == *": it was ended by signal 9; offset 7 is not finished and is retried at the next start" && $(<c) == 6 ]]
 }
 
 @test "--exec: ended together with its command, as by Ctrl-C: the signal's status, and the row comes again" {
@@ -303,7 +303,7 @@ usage() {
 @test "refused offsets, 79: why, the numbers, and what to do" {
 	ten
 	run -79 --separate-stderr sc-sub "$url" --offset 12 --quiet
-	[[ $stderr == "sc-sub: cannot subscribe at stream '127.0.0.1:$port/rows': offset 12 is above the end of the log at 11 (ahead); check whether the log was recreated" ]]
+	[[ $stderr == "sc-sub: cannot subscribe to stream '127.0.0.1:$port/rows': offset 12 is above the end of the log at 11 (ahead); check whether the log was recreated" ]]
 	run -79 --separate-stderr sc-sub "$url" --offset 12 --json --quiet
 	jq -e '.error == "offset_refused" and .why == "ahead" and .offset == 12 and .end_offset == 11' <<<"${stderr_lines[-1]}"
 	sc-log trim rows --before 5
@@ -343,7 +343,7 @@ usage() {
 @test "no such stream, 66; a request that is none, 76" {
 	ten
 	run -66 --separate-stderr sc-sub "${url%/rows}/nothing" --quiet
-	[[ $stderr == "sc-sub: cannot subscribe at stream '127.0.0.1:$port/nothing': the server has no stream of that name; it serves: rows" ]]
+	[[ $stderr == "sc-sub: cannot subscribe to stream '127.0.0.1:$port/nothing': the server has no stream of that name; it serves: rows" ]]
 	run -76 --separate-stderr sc-sub "$url?bogus=1" --quiet
 	[[ $stderr == *'unknown query parameters: bogus' ]]
 }

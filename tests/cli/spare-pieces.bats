@@ -163,7 +163,7 @@ interrupt_restore() {
 	grep -q '10,10' new/t/journal/*
 	flip "$(segment A/t 4)"
 	run -0 sc-log restore new/t -A A --partial
-	[[ $output == *'offsets 10 to 10'*'offsets 4 to 9'* ]]
+	[[ $output == *'offset 10 '*'offsets 4 to 9'* ]]
 }
 
 @test "a take-over keeps the pieces of rows that are damaged in the new owner" {

@@ -469,7 +469,7 @@ stored_up_to() {
 	wait_for asked
 	stop cut
 	[[ $ended -eq 143 ]]
-	has cut.err 'lines 2 to 2 were sent and not acknowledged: they may or may not be stored'
+	has cut.err 'line 2 was sent and not acknowledged: it may or may not be stored'
 	stop server CONT
 	# a reader that takes nothing: the first signal waits for it, the second does not
 	seq 1 200000 >pub2.in

@@ -17,7 +17,7 @@ import time
 from lab import Program, Wrong, check, good, offset_of, read_ready, run, until, whole_lines
 
 JUMP = 1 << 20
-SHIPPED = re.compile(r"shipped rows \d+ to (\d+) to the archive")
+SHIPPED = re.compile(r"shipped (?:row|rows \d+ to) (\d+) to the archive")
 GONE = re.compile(r"its directory no longer exists|cannot open log [^:]*: No such file|is not finished|replaced by another log|no such log|"
                   r"there is no log\.json")
 TORN = re.compile(r"is missing|damaged or missing|journal': No such file|it has no journal|the journals end at")

@@ -147,7 +147,7 @@ for n, line in enumerate(sys.stdin):
 		await "sub$i"
 		[[ $ended -eq 0 ]]
 		same <(want $((i * 100)) 60000) "sub$i.out"
-		grep -q 'reading offsets' "sub$i.err"
+		grep -q 'reading offset' "sub$i.err"
 	done
 	await slow
 	[[ $ended -eq 0 ]]

@@ -14,7 +14,7 @@ teardown() { sc_teardown; }
 
 # The last row that a ship which ended had put there, by what sc-seal said; 0 without one.
 last_shipped() {
-	sed -n 's/.* shipped rows [0-9]* to \([0-9]*\) to the archive.*/\1/p' seal.err | tail -n 1 | grep . || echo 0
+	sed -n 's/.* shipped row.* \([0-9]*\) to the archive.*/\1/p' seal.err | tail -n 1 | grep . || echo 0
 }
 
 shipped_beyond() { [[ $(last_shipped) -gt $1 ]]; }

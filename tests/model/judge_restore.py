@@ -27,6 +27,7 @@ def names_leftover(result: Result, row: Row) -> bool:
     text, offset = result.stderr, row.offset
     return (
         any(int(a) <= offset <= int(b) for a, b in re.findall(r"offsets (\d+) to (\d+) are only in the backup", text))
+        or f"offset {offset} is only in the backup" in text
         or any(offset >= int(n) for n in re.findall(r"from offset (\d+) on are not in the archive", text))
     )
 

@@ -4,6 +4,7 @@
 
 #include "archive/compare/compare_internal.h"
 #include "archive/archive_url.h"
+#include "base/plural.h"
 #include "log/hole.h"
 #include "log/times.h"
 
@@ -428,9 +429,8 @@ static int check_complete(struct sc_archive *archive, struct sc_err *err)
 	if (!missing)
 		return 0;
 	sc_err_set(err, SC_E_DATA, TRIED,
-		   "'%s' is an older or incomplete copy: it lacks offsets %" PRIu64 " to %" PRIu64
-		   ", which the log no longer has",
-		   archive->url, missing->first, missing->last);
+		   "'%s' is an older or incomplete copy: it lacks %s, which the log no longer has",
+		   archive->url, SC_NUMBERED("offset", missing->first, missing->last));
 	advise_incomplete(archive, err);
 	sc_err_range(err, missing->first, missing->last);
 	return sc_holdings_refuse(archive, SC_E_DATA, SC_CAUSE_ARCHIVE_OLDER, err);

@@ -5,6 +5,7 @@
 
 #include "archive/owner/owner_internal.h"
 #include "archive/compare/losses.h"
+#include "base/plural.h"
 
 #define FULL_CHECK_US (24 * 3600 * INT64_C(1000000))
 
@@ -90,10 +91,8 @@ static int refuse_lost(const struct sc_archive *archive, uint64_t first, uint64_
 		       struct sc_err *err)
 {
 	sc_err_set(err, SC_E_DATA, "rows are lost from",
-		   "the objects with offsets %llu to %llu%s are missing, and the log no longer has "
-		   "these rows",
-		   (unsigned long long)first, (unsigned long long)last,
-		   more ? " and later ones" : "");
+		   "the objects with %s%s are missing, and the log no longer has these rows",
+		   SC_NUMBERED("offset", first, last), more ? " and later ones" : "");
 	sc_err_on(err, "archive", archive->url);
 	if (sc_archive_observes(archive))
 		sc_err_next(err,
@@ -226,9 +225,8 @@ static int audit_joins(struct sc_archive *archive, struct sc_err *err)
 		return 0;
 	if (gap.first < sc_settings_of(archive->log)->floor.offset)
 		return refuse_lost(archive, gap.first, gap.next - 1, false, err);
-	sc_err_set(err, SC_E_DATA, "cannot read",
-		   "the objects with offsets %llu to %llu are missing",
-		   (unsigned long long)gap.first, (unsigned long long)gap.next - 1);
+	sc_err_set(err, SC_E_DATA, "cannot read", "the objects with %s are missing",
+		   SC_NUMBERED("offset", gap.first, gap.next - 1));
 	sc_err_on(err, "archive", archive->url);
 	sc_err_next(err, "repair it with: sc-seal %s --scrub 0",
 		    SC_WORD(sc_log_path(archive->log)));

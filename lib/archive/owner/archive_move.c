@@ -5,7 +5,6 @@
  * with the log and changes the log's record. Until then, the move can be repeated.
  */
 #include <errno.h>
-#include <inttypes.h>
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/param.h>
@@ -13,6 +12,7 @@
 
 #include "archive/owner/owner_internal.h"
 #include "base/file.h"
+#include "base/plural.h"
 #include "log/replica/status.h"
 
 #define TRIED "cannot move the archive"
@@ -42,9 +42,9 @@ static int refuse_unread(const struct move *m, const struct sc_archive_item *ite
 			 struct sc_err *err)
 {
 	sc_err_next(err,
-		    "retry, or give up what cannot be read of rows %" PRIu64 " to %" PRIu64
-		    " with: sc-seal %s --archive %s --move-archive --accept-loss",
-		    item->first, item->last, SC_WORD(sc_log_path(m->to->log)),
+		    "retry, or give up what cannot be read of %s with: sc-seal %s --archive %s "
+		    "--move-archive --accept-loss",
+		    SC_NUMBERED("row", item->first, item->last), SC_WORD(sc_log_path(m->to->log)),
 		    sc_store_url(m->to->store));
 	sc_err_range(err, item->first, item->last);
 	return err->code;
@@ -199,9 +199,9 @@ static void warn_of_deleted(const struct move *m, struct sc_offsets left)
 	if (first >= next)
 		return;
 	sc_err_set(&warning, SC_E_PARTIAL, MOVING,
-		   "it has deleted rows %" PRIu64 " to %" PRIu64
-		   ", and their object in '%s' is not copied, because it has other rows too",
-		   first, next - 1, m->from->url);
+		   "it has deleted %s, and the object in '%s' is not copied, because it has other "
+		   "rows too",
+		   SC_NUMBERED("row", first, next - 1), m->from->url);
 	sc_log_err(m->to->log, &warning);
 	sc_err_next(&warning, "if you need them, keep the former archive");
 	sc_err_range(&warning, first, next - 1);

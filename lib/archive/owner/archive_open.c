@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "archive/owner/owner_internal.h"
+#include "base/plural.h"
 #include "base/sys.h"
 #include "log/hole.h"
 #include "log/replica/mark.h"
@@ -201,9 +202,9 @@ int sc_archive_warn_of_holes(const struct sc_archive *archive, const char *actio
 		if (first > last)
 			continue;
 		sc_err_set(&warning, SC_E_PARTIAL, action,
-			   "it cannot read rows %" PRIu64 " to %" PRIu64
-			   ", and the former archive, '%s', may have their only copy",
-			   first, last, archive->record.url);
+			   "it cannot read %s, and the former archive, '%s', may have %s only copy",
+			   SC_NUMBERED("row", first, last), archive->record.url,
+			   first == last ? "its" : "their");
 		sc_log_err(archive->log, &warning);
 		sc_err_range(&warning, first, last);
 		archive->warn(&warning);

@@ -21,6 +21,7 @@
 
 #include "archive/owner/owner_internal.h"
 #include "archive/compare/losses.h"
+#include "base/plural.h"
 #include "log/hole.h"
 
 #define TRIED "cannot take over"
@@ -104,9 +105,8 @@ static int release_pieces(struct sc_archive *archive, uint64_t from, struct sc_e
 			continue;
 		sc_err_set(err, SC_E_DATA,
 			   archive->holdings->accepts_loss ? "deleting shipped rows of" : TRIED,
-			   "it cannot read all of offsets %llu to %llu, and a take-over "
-			   "deletes their archived copy",
-			   (unsigned long long)first, (unsigned long long)last);
+			   "it cannot read all of %s, and a take-over deletes the archived copy",
+			   SC_NUMBERED("offset", first, last));
 		sc_log_err(archive->log, err);
 		sc_err_cause(err, SC_CAUSE_DAMAGED);
 		sc_err_range(err, first, last);
@@ -413,8 +413,8 @@ static void warn_of_later_start(const struct sc_archive *archive)
 	if (next <= record->start)
 		return;
 	sc_err_set(&warning, SC_E_PARTIAL, "continuing without the oldest rows of",
-		   "'%s' lacks offsets %llu to %llu, which the log had archived", archive->url,
-		   (unsigned long long)record->start, (unsigned long long)next - 1);
+		   "'%s' lacks %s, which the log had archived", archive->url,
+		   SC_NUMBERED("offset", record->start, next - 1));
 	sc_log_err(archive->log, &warning);
 	sc_err_next(&warning, "if you need them, keep the former archive");
 	sc_err_range(&warning, record->start, next - 1);

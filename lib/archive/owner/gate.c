@@ -1,13 +1,13 @@
 /* archive/owner/gate.c: see archive/owner/gate.h. */
 #include "archive/owner/gate.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
 #include "archive/owner/owner_internal.h"
 #include "archive/compare/losses.h"
 #include "base/file.h"
+#include "base/plural.h"
 #include "log/report/side.h"
 
 #define TRIED "cannot expire rows of"
@@ -477,9 +477,9 @@ static void name_dropped(const struct sc_removal *r, uint64_t end)
 	for (struct sc_offsets rows; (rows = first_outside(r->confirmed, from, end)).first < end;
 	     from = rows.next) {
 		sc_err_set(&warning, SC_E_PARTIAL, "deleting from",
-			   "the dropped rows %" PRIu64 " to %" PRIu64
-			   " have no confirmed copy in the archive",
-			   rows.first, rows.next - 1);
+			   "the dropped %s %s no confirmed copy in the archive",
+			   SC_NUMBERED("row", rows.first, rows.next - 1),
+			   rows.first == rows.next - 1 ? "has" : "have");
 		sc_log_err(r->log, &warning);
 		sc_err_cause(&warning, SC_CAUSE_UNARCHIVED);
 		sc_err_range(&warning, rows.first, rows.next - 1);

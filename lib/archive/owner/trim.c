@@ -1,8 +1,8 @@
 /* trim.c: trimming a log through the gate, and keeping trimmed rows out of its archive. */
-#include <inttypes.h>
 #include <sys/param.h>
 
 #include "archive/owner/owner_internal.h"
+#include "base/plural.h"
 
 static bool was_given_up(const struct sc_log *log, uint64_t offset)
 {
@@ -37,9 +37,11 @@ static int refuse_unarchived(const struct sc_archive *archive, uint64_t first, u
 	}
 	if (i < archive->count)
 		end = MIN(end, archive->items[i].first);
-	sc_err_set(err, SC_E_REFUSED, "cannot trim",
-		   "rows %" PRIu64 " to %" PRIu64 " %s its archive '%s'", first, end - 1,
-		   is_uncompared ? "have not been compared with" : "are not in", archive->url);
+	sc_err_set(err, SC_E_REFUSED, "cannot trim", "%s %s %s its archive '%s'",
+		   SC_NUMBERED("row", first, end - 1),
+		   first == end - 1 ? (is_uncompared ? "has" : "is")
+				    : (is_uncompared ? "have" : "are"),
+		   is_uncompared ? "not been compared with" : "not in", archive->url);
 	sc_log_err(archive->log, err);
 	if (was_given_up(archive->log, first))
 		sc_err_next(err, "they were given up as lost; to delete what is left of them, add "

@@ -1,8 +1,8 @@
 /* restore_leftovers.c: the rows that the archive lacks, and that a backup or an interrupted restore has. */
-#include <inttypes.h>
 #include <sys/param.h>
 
 #include "archive/restore/restore_internal.h"
+#include "base/plural.h"
 
 /* Removes from ROWS what the archive has. With VERIFY, an object counts only if it is intact. */
 static int remove_archived(struct sc_archive *archive, bool verify, struct sc_ranges *rows,
@@ -38,9 +38,9 @@ static int describe_last_copy(const struct sc_restore *r, struct sc_offsets rows
 			      struct sc_err *err)
 {
 	sc_err_set(err, SC_E_DATA, r->o->partial ? "deleting rows from" : "cannot restore",
-		   "the archived copy of offsets %" PRIu64 " to %" PRIu64 " is damaged or missing, "
-		   "so only the unfinished restore has them",
-		   rows.first, rows.next - 1);
+		   "the archived copy of %s is damaged or missing, so only the unfinished restore "
+		   "has them",
+		   SC_NUMBERED("offset", rows.first, rows.next - 1));
 	sc_log_err(r->archive->log, err);
 	sc_err_field_str(err, "file", r->archive->url);
 	sc_err_field_u64(err, "last_good", rows.first - 1);
@@ -80,8 +80,8 @@ static void warn_of_range(struct sc_log *backup, struct sc_offsets range,
 		range.first = row.offset;
 	if (range.first > last) /* these offsets were skipped */
 		return;
-	sc_err_set(&warning, SC_E_PARTIAL, "did not restore all rows of",
-		   "offsets %" PRIu64 " to %" PRIu64 " are only in the backup", range.first, last);
+	sc_err_set(&warning, SC_E_PARTIAL, "did not restore all rows of", "%s only in the backup",
+		   SC_NUMBERED_ARE("offset", range.first, last));
 	sc_err_on(&warning, "backup", sc_log_path(backup));
 	sc_err_next(&warning, "keep it if you need them");
 	sc_err_range(&warning, range.first, last);

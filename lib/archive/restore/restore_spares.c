@@ -1,7 +1,7 @@
 /* restore_spares.c: shipped pieces stand in for a damaged or missing segment. sc-seal repairs the archive later. */
-#include <inttypes.h>
 
 #include "archive/restore/restore_internal.h"
+#include "base/plural.h"
 
 int sc_restore_rebuild(struct sc_restore *r, const struct sc_archive_item *item, int failure,
 		       struct sc_rebuilt *ret_rebuilt, struct sc_err *err)
@@ -15,8 +15,8 @@ int sc_restore_rebuild(struct sc_restore *r, const struct sc_archive_item *item,
 		return rc < 0 ? rc : failure;
 	if (!sc_ranges_overlap(&r->rebuilt, item->first, item->last + 1)) {
 		sc_err_set(&warning, SC_E_PARTIAL, "cannot use a segment of",
-			   "the one with offsets %" PRIu64 " to %" PRIu64 " is damaged or missing",
-			   item->first, item->last);
+			   "the one with %s is damaged or missing",
+			   SC_NUMBERED("offset", item->first, item->last));
 		sc_err_on(&warning, "archive", r->archive->url);
 		sc_err_next(&warning, "using the shipped copy of its rows; to repair the archive, "
 				      "run sc-seal --scrub 0 on the log that owns it");

@@ -7,6 +7,7 @@
 
 #include "base/file.h"
 #include "archive/archive_url.h"
+#include "base/plural.h"
 #include "history/feed.h"
 #include "store/place.h"
 
@@ -286,10 +287,8 @@ static int refuse_hole(const struct sc_catchup *c, uint64_t first, uint64_t next
 		       struct sc_err *err)
 {
 	sc_err_set(err, SC_E_REFUSED, "cannot catch up",
-		   "the server refuses offset %llu, and the archive '%s' lacks the rows from "
-		   "offset %llu to %llu",
-		   (unsigned long long)first, c->shown.data, (unsigned long long)first,
-		   (unsigned long long)next - 1);
+		   "the server refuses offset %llu, and the archive '%s' lacks the %s",
+		   (unsigned long long)first, c->shown.data, SC_ROWS_AT(first, next - 1));
 	sc_err_next(err, "accept the loss with --from %llu", (unsigned long long)next);
 	sc_err_cause(err, SC_CAUSE_GAP);
 	sc_err_range(err, first, next - 1);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/hex.h"
+#include "base/plural.h"
 #include "cast/client/outbox.h"
 #include "cast/wire/greeting.h"
 #include "cast/wire/publish.h"
@@ -376,9 +377,9 @@ static int judge(struct publication *p, const struct sc_client_ended *ended, boo
 		return rc;
 	}
 	if (ended->close_code == SC_CLOSE_TOO_BIG && sc_outbox_in_doubt(p->box, &first, &last)) {
-		sc_err_set(err, SC_E_DATA, tried,
-			   "one of the lines %llu to %llu is longer than the server accepts",
-			   (unsigned long long)first, (unsigned long long)last);
+		sc_err_set(err, SC_E_DATA, tried, "%s is longer than the server accepts",
+			   sc_plural_range("line", "one of the lines", first, last, false,
+					   SC_PLURAL_BUFFER));
 		sc_err_field_u64(err, "line", first);
 		sc_err_field_u64(err, "last_line", last);
 		return sc_err_next(err, "raise the server's --max-message");

@@ -7,6 +7,7 @@
 #include <sys/param.h>
 
 #include "base/file.h"
+#include "base/plural.h"
 #include "cli/meter.h"
 #include "json/line.h"
 #include "cast/wire/lines.h"
@@ -560,8 +561,8 @@ static int refuse_gap(const struct sc_session *s, const struct sc_session_kept *
 		      struct sc_err *err)
 {
 	sc_err_set(err, SC_E_REFUSED, "cannot catch up",
-		   "neither the server nor the archive '%s' has the rows from offset %llu to %llu",
-		   kept->archive, (unsigned long long)s->next, (unsigned long long)next - 1);
+		   "neither the server nor the archive '%s' has the %s", kept->archive,
+		   SC_ROWS_AT(s->next, next - 1));
 	sc_err_next(err, "accept the loss with --from %llu", (unsigned long long)next);
 	sc_err_cause(err, SC_CAUSE_GAP);
 	sc_err_range(err, s->next, next - 1);

@@ -1,6 +1,7 @@
 /* sc_refusal_err: a refusal in the words of a client. */
 #include <stdio.h>
 
+#include "base/plural.h"
 #include "cast/wire/refusal.h"
 
 /* A number, or "?" when the reason did not hold it. */
@@ -23,9 +24,9 @@ static void field(struct sc_err *err, const struct sc_refusal *r, unsigned bit, 
 
 static void explain_lost(const struct sc_refusal *r, const char *tried, struct sc_err *err)
 {
-	sc_err_set(err, SC_E_REFUSED, tried,
-		   "offsets %llu to %llu are lost: the server cannot read them (evicted)",
-		   (unsigned long long)r->offset, (unsigned long long)r->earliest - 1);
+	sc_err_set(err, SC_E_REFUSED, tried, "%s lost: the server cannot read %s (evicted)",
+		   SC_NUMBERED_ARE("offset", r->offset, r->earliest - 1),
+		   r->offset == r->earliest - 1 ? "it" : "them");
 	sc_err_next(err,
 		    "if its log has an archive, retry after its next maintenance; otherwise accept "
 		    "the loss with --from %llu",

@@ -5,6 +5,7 @@
 
 #include "base/file.h"
 #include "base/jsonw.h"
+#include "base/plural.h"
 #include "json/line.h"
 #include "json/scan.h"
 
@@ -314,9 +315,9 @@ int sc_dspost_doubt(const struct sc_dspost *d, struct sc_err *err)
 
 	sc_dspost_lines(d, &first, &last);
 	sc_err_set(err, SC_E_UNAVAILABLE, "lost the connection",
-		   "the lines %llu to %llu were sent and not acknowledged: they may or may not be "
-		   "stored",
-		   (unsigned long long)first, (unsigned long long)last);
+		   "%s %s sent and not acknowledged: %s may or may not be stored",
+		   SC_NUMBERED("line", first, last), first == last ? "was" : "were",
+		   first == last ? "it" : "they");
 	sc_err_field_int(err, "line", (int64_t)first);
 	sc_err_field_int(err, "last_line", (int64_t)last);
 	return sc_err_next(err, "check the stream and resume after its last row; --producer does "

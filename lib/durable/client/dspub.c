@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/plural.h"
 
 #define ANSWER_MS 60000 /* for an answer: a loaded server's commit takes its time */
 
@@ -25,10 +26,9 @@ static int choose_epoch(struct sc_dspub *p, struct sc_err *err)
 	if (!p->o->has_epoch && p->has_state)
 		return 0;
 	if (p->has_state && p->o->epoch != p->state.epoch && p->state.last > p->state.after) {
-		sc_err_set(err, SC_E_CONFIG, "cannot use --epoch",
-			   "rows %llu to %llu are pending under epoch %llu",
-			   (unsigned long long)p->state.after + 1,
-			   (unsigned long long)p->state.last, (unsigned long long)p->state.epoch);
+		sc_err_set(err, SC_E_CONFIG, "cannot use --epoch", "%s pending under epoch %llu",
+			   SC_NUMBERED_ARE("row", p->state.after + 1, p->state.last),
+			   (unsigned long long)p->state.epoch);
 		return sc_err_next(err, "run once without --epoch");
 	}
 	if (p->o->has_epoch && p->has_state && p->o->epoch == p->state.epoch)

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/plural.h"
 #include "durable/client/dspub_internal.h"
 #include "durable/client/dsread.h"
 
@@ -277,8 +278,9 @@ static int refused(struct sc_dspub *p, struct sc_err *err)
 		err->code = rc = SC_E_DATA;
 		sc_err_field_int(err, "line", (int64_t)first);
 		sc_err_field_int(err, "last_line", (int64_t)last);
-		sc_err_next(err, "the request held the lines %llu to %llu",
-			    (unsigned long long)first, (unsigned long long)last);
+		sc_err_next(err, "the request held %s",
+			    sc_plural_range("line", "the lines", first, last, false,
+					    SC_PLURAL_BUFFER));
 	}
 	return rc == SC_E_NOAUTH || rc == SC_E_NOLOG ? sc_pipe_refused(&p->pipe, err) : rc;
 }

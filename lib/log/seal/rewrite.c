@@ -5,10 +5,10 @@
  * lost, and in a hole where the other copy's segments end. Each part is renamed and indexed under
  * the index's lock, so a rebuild sees either the old files or a whole new one.
  */
-#include <inttypes.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "base/plural.h"
 #include "log/seal/seal_internal.h"
 
 #define TRIED "cannot repair"
@@ -242,9 +242,8 @@ static int refuse_different(struct rewrite *w)
 	const uint64_t last = w->filled_first ? w->filled_last : w->range->end.offset - 1;
 
 	sc_err_set(w->err, SC_E_DATA, TRIED,
-		   "the other copy of the rows from offset %" PRIu64 " to %" PRIu64
-		   " does not match the log's counts or checksum",
-		   first, last);
+		   "the other copy of the %s does not match the log's counts or checksum",
+		   SC_ROWS_AT(first, last));
 	sc_log_err(w->log, w->err);
 	sc_err_next(w->err, "restore the file from a backup");
 	sc_err_range(w->err, first, last);
@@ -253,9 +252,9 @@ static int refuse_different(struct rewrite *w)
 
 static int refuse_lost(struct rewrite *w)
 {
-	sc_err_set(w->err, SC_E_DATA, TRIED,
-		   "the rows from offset %" PRIu64 " to %" PRIu64 " have no intact copy",
-		   w->lost_first, w->lost_last);
+	sc_err_set(w->err, SC_E_DATA, TRIED, "the %s %s no intact copy",
+		   SC_ROWS_AT(w->lost_first, w->lost_last),
+		   w->lost_first == w->lost_last ? "has" : "have");
 	sc_log_err(w->log, w->err);
 	if (w->range->kind == SC_REWRITE_SEGMENT)
 		sc_err_next(w->err, "restore the file from a backup");

@@ -3,11 +3,11 @@
  *
  * Before a table is deleted, its rows are read from the log or the archive.
  */
-#include <inttypes.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
 #include "archive/record.h"
+#include "base/plural.h"
 #include "log/hole.h"
 #include "log/seal/damage.h"
 #include "table/upkeep/upkeep_internal.h"
@@ -52,8 +52,8 @@ static int refuse(const struct sc_upkeep *u, struct sc_offsets rows, struct sc_e
 	const char *path = SC_WORD(u->job->path);
 
 	sc_err_set(err, SC_E_DATA, "cannot rebuild the table of",
-		   "it has the only intact copy of rows %" PRIu64 " to %" PRIu64, rows.first,
-		   rows.next - 1);
+		   "it has the only intact copy of %s",
+		   SC_NUMBERED("row", rows.first, rows.next - 1));
 	sc_log_err(u->log, err);
 	sc_err_next(err,
 		    "put back their segment, or save the Parquet files in data/ and run: "
@@ -69,8 +69,8 @@ static void name_rows(const struct sc_upkeep *u, struct sc_offsets rows)
 	struct sc_err warning;
 
 	sc_err_set(&warning, SC_E_PARTIAL, "deleting the table of",
-		   "no other copy could be read of rows %" PRIu64 " to %" PRIu64, rows.first,
-		   rows.next - 1);
+		   "no other copy could be read of %s",
+		   SC_NUMBERED("row", rows.first, rows.next - 1));
 	sc_log_err(u->log, &warning);
 	sc_err_range(&warning, rows.first, rows.next - 1);
 	if (u->job->announce)

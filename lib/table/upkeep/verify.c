@@ -1,6 +1,7 @@
 /* verify.c: comparing the local table with the segments. */
 #include <unistd.h>
 
+#include "base/plural.h"
 #include "table/upkeep/upkeep_internal.h"
 
 static int compare_values(struct sc_history *history, struct sc_iceberg *table, bool times,
@@ -69,9 +70,8 @@ static int check_gaps(struct sc_log *log, const struct sc_iceberg_view *view, ui
 
 		sc_reader_close(reader);
 		if (missing) {
-			sc_err_set(err, SC_E_DATA, "cannot verify the table of",
-				   "it lacks rows %llu to %llu", (unsigned long long)first,
-				   (unsigned long long)next - 1);
+			sc_err_set(err, SC_E_DATA, "cannot verify the table of", "it lacks %s",
+				   SC_NUMBERED("row", first, next - 1));
 			return sc_err_on(err, "log", sc_log_path(log));
 		}
 	}

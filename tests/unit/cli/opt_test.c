@@ -224,15 +224,14 @@ TEST(bad_values_are_named)
 	BAD("--low takes a number of at least -5, not '-6'", "--low", "-6");
 	BAD("--from takes an offset or 'earliest', not '-1'", "--from", "-1");
 	BAD("--from takes an offset or 'earliest', not 'last'", "--from", "last");
-	BAD("--target takes a size from 4K to 1G, such as 1000, 64K or 8MiB, not '5'", "--target",
-	    "5");
-	BAD("--target takes a size from 4K to 1G, such as 1000, 64K or 8MiB, not "
+	BAD("--target takes a size from 4K to 1G, such as 64K or 8MiB, not '5'", "--target", "5");
+	BAD("--target takes a size from 4K to 1G, such as 64K or 8MiB, not "
 	    "'18446744073709551615'",
 	    "--target", "18446744073709551615");
-	BAD("--age takes a duration of at least 1s, such as 250ms, 30s or 1h30m, or 'none', not "
+	BAD("--age takes a duration of at least 1s, such as 30s or 1h30m, or 'none', not "
 	    "'999ms'",
 	    "--age", "999ms");
-	BAD("--age takes a duration of at least 1s, such as 250ms, 30s or 1h30m, or 'none', not "
+	BAD("--age takes a duration of at least 1s, such as 30s or 1h30m, or 'none', not "
 	    "'5y'; "
 	    "units are w, d, h, m, s and ms",
 	    "--age", "5y");
@@ -317,8 +316,8 @@ TEST(a_value_may_be_missing)
 	CHECK_INT(got.every, 2000);
 	GOOD("--every", "5x");
 	CHECK_INT(operand_count, 1);
-	BAD("--every takes a duration from 50ms to 1h, such as 250ms, 30s or 1h30m, not 'x'; write "
-	    "a number and a unit, as in 250ms, 30s, 5m, 1h30m or 7d",
+	BAD("--every takes a duration from 50ms to 1h, such as 250ms or 30s, not 'x'; write "
+	    "a number and a unit: ms, s, m, h, d or w",
 	    "--every=x");
 }
 
