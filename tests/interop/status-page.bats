@@ -69,6 +69,21 @@ browse() { node "$SC_TESTS/interop/status-page.js" "$1" "$port"; }
 	browse timeline
 }
 
+@test "an outage shows through the gap that it caused, and is listed once" {
+	local capture
+
+	start feed "$SC_TESTS/cli/peer.py" text '{"n":1}' next text '{"n":9}'
+	wait_for test -s feed.out
+	shift_clock $((-12 * 3600))
+	capture=("${with_clock[@]}" sc-capture "ws://127.0.0.1:$(head -n 1 feed.out)/" --log month --sequence .n)
+	"${capture[@]}" --count 1
+	skip_hours 6
+	start capture "${capture[@]}"
+	wait_for grep -q '"gap"' month/outages.jsonl
+	serve server month
+	browse restart
+}
+
 @test "the example dashboard receives only the last 50 rows, by WebSocket and by events" {
 	printf '[%s,0]\n' 9007199254741{000..998} | sc-log append -q --mirror t
 	serve server t

@@ -15,6 +15,13 @@ const shows = (page, selector, hasText) => page.locator(selector, { hasText }).f
 const fits = (page) => page.evaluate(() => document.documentElement.scrollWidth <= innerWidth);
 const names = (page) => page.locator('#streams a').allTextContents();
 
+// What is drawn on top, at each of these times before the end of a strip of the given length.
+const drawn = (page, id, length, times) => page.locator(id).evaluate((strip, shares) => {
+	strip.scrollIntoView({ block: 'center' });
+	const { right, width, top, height } = strip.getBoundingClientRect();
+	return shares.map((share) => document.elementFromPoint(right - share * width + 1, top + height / 2).className);
+}, times.map((time) => time / length));
+
 // A reverse proxy that serves sc-serve below /prefix, without WebSockets. Set `down` to drop requests.
 async function startProxy() {
 	const proxy = http.createServer((request, response) => {
@@ -90,8 +97,9 @@ const scenarios = {
 	async many(page) {
 		const background = () => page.evaluate(() => getComputedStyle(document.body).backgroundColor);
 		await page.setViewportSize({ width: 360, height: 700 });
-		await page.goto(home);
+		const [request] = await Promise.all([page.waitForRequest(/timelines=/), page.goto(home)]);
 		await shows(page, '#range', '1–20 of 200');
+		assert.equal(new URL(request.url()).searchParams.get('timelines'), `${await names(page)},`);
 		assert.ok(await fits(page));
 		await page.click('#next');
 		assert.equal((await names(page))[0], 's21');
@@ -142,13 +150,6 @@ const scenarios = {
 
 	// tests/cli/timeline.bash describes the log.
 	async timeline(page) {
-		// What is drawn on top, at each of these times before the end of a strip of the given length.
-		const drawn = (id, length, times) => page.locator(id).evaluate((strip, shares) => {
-			strip.scrollIntoView({ block: 'center' });
-			const { right, width, top, height } = strip.getBoundingClientRect();
-			return shares.map((share) => document.elementFromPoint(right - share * width + 1, top + height / 2).className);
-		}, times.map((time) => time / length));
-
 		await page.goto(`${home}#stream=month`);
 		await shows(page, '#day-summary', /^1 outage \(3 h\), 1 gap$/);
 		await shows(page, '#month-summary', /^3 outages \(2 d\), 1 gap, 1 loss, \d+ d unknown$/);
@@ -158,12 +159,16 @@ const scenarios = {
 		await shows(page, '#notice li:first-child', /^Critical month: /);
 		await shows(page, '#notice li:last-child', /^Warning late: /);
 		await shows(page, '#total-warning', '1');
+		await shows(page, '#events li', 'Offset 3: ');
+		await shows(page, '#problem code', /^sc-seal \S*month( --\S+( 0)?)*$/);
+		await shows(page, '#total-free', /^[\d.]+ [KMGTP]iB$/);
+		assert.match(await page.title(), /^Critical · /);
 
 		for (const [width, colorScheme, forcedColors] of [[1400, 'light', 'none'], [390, 'dark', 'none'], [390, 'light', 'active']]) {
 			await page.setViewportSize({ width, height: 900 });
 			await page.emulateMedia({ colorScheme, forcedColors });
-			assert.deepEqual(await drawn('#day', 24, [20, 10, 6, 3]), ['recorded', 'outage', 'recorded', 'gap']);
-			assert.deepEqual(await drawn('#month', 30, [25, 18, 14.4, 9]), ['unknown', 'recorded', 'loss', 'outage']);
+			assert.deepEqual(await drawn(page, '#day', 24, [20, 10, 6, 3]), ['recorded', 'outage', 'recorded', 'gap']);
+			assert.deepEqual(await drawn(page, '#month', 30, [25, 18, 14.4, 9]), ['unknown', 'recorded', 'loss', 'outage']);
 			assert.ok(await fits(page));
 			const nameLines = await page.evaluate(() => {
 				const range = new Range();
@@ -178,8 +183,22 @@ const scenarios = {
 
 		await page.goto(`${home}#stream=late`);
 		await shows(page, '#day-summary', /^24 h unknown$/);
-		assert.deepEqual(await drawn('#day', 24, [23, 1]), ['unknown', 'unknown']);
+		assert.deepEqual(await drawn(page, '#day', 24, [23, 1]), ['unknown', 'unknown']);
 		await shows(page, '#timeline-note', 'sc-capture --log');
+
+		// The list also has the day of a log that is not selected.
+		await page.goto(home);
+		const strip = page.getByTitle('Last 24 hours: 1 outage (3 h), 1 gap');
+		await strip.waitFor();
+		assert.equal(await strip.evaluate((day) => Math.round(24 * day.querySelector('.outage').offsetLeft / day.offsetWidth)), 12);
+		assert.ok(await fits(page));
+	},
+
+	async restart(page) {
+		await page.goto(`${home}#stream=month`);
+		await shows(page, '#events li', /^Outage .* 6 h No capture was connected.*9 follows 1/);
+		assert.ok(!(await page.locator('#events b').allTextContents()).includes('Gap'));
+		assert.deepEqual(await drawn(page, '#day', 24, [11, 7]), ['outage', 'outage']);
 	},
 
 	async dashboard(page, pagePort) {

@@ -1,4 +1,4 @@
-/* cast/server/status.c: the status page, and the two queries of /stats that it polls. */
+/* cast/server/status.c: the status page, and the queries of /stats that it polls. */
 #include <sys/param.h>
 
 #include "base/base64.h"
@@ -16,6 +16,7 @@
 
 #define ROW_BYTES_MAX 1024U
 #define SUBSCRIBERS_MAX 10U
+#define TIMELINES_MAX 20U /* one page of the list */
 #define COMMON_FIELDS "Cache-Control: no-store\r\nX-Content-Type-Options: nosniff\r\n"
 /* A Basic challenge would open the browser's password dialog in place of the page's form. */
 #define CHALLENGE "WWW-Authenticate: Bearer realm=\"sc-serve\"\r\n"
@@ -107,6 +108,8 @@ static void put_summary(struct sc_jsonw *w, const struct sc_host *host)
 	sc_health_put_standby(&storage->health, w);
 	if (storage->health.retired)
 		sc_jsonw_bool(w, "retired", true);
+	if (storage->health.disk_bytes)
+		sc_jsonw_u64(w, "disk_free_bytes", storage->health.disk_free_bytes);
 	if (storage->known) {
 		sc_jsonw_u64(w, "journal_bytes", storage->journal_bytes);
 		sc_jsonw_u64(w, "segment_bytes", storage->segment_bytes);
@@ -214,24 +217,51 @@ static bool query_value(struct sc_span target, const char *key, struct sc_span *
 	return false;
 }
 
+/* A stream that the overview omits is missing here too. A 403 would sign the page out. */
+static const struct sc_host *find_host(const struct sc_app *app, const struct sc_grant *grant,
+				       struct sc_span encoded)
+{
+	char decoded[3 * SC_HOST_NAME_MAX];
+	struct sc_bytes name = sc_bytes_fixed(decoded, sizeof(decoded));
+
+	if (sc_percent_decode(&name, encoded, 0) < 0 ||
+	    !sc_grant_allows(grant, SC_MAY_READ, sc_bytes_span(&name)))
+		return NULL;
+	return sc_directory_host(app, sc_bytes_span(&name));
+}
+
+/* One for each of the comma-separated NAMES, or null. The audits have them ready, so no file is read. */
+static void put_timelines(struct sc_jsonw *w, const struct sc_app *app,
+			  const struct sc_grant *grant, struct sc_span names)
+{
+	size_t count = 0;
+
+	sc_jsonw_array(w, "timelines");
+	do {
+		const struct sc_host *host = find_host(app, grant, sc_span_split(&names, ','));
+
+		sc_jsonw_raw(w, NULL, host ? sc_audit_timeline(host) : SC_SPAN(""));
+	} while (names.len && ++count < TIMELINES_MAX);
+	sc_jsonw_end(w);
+}
+
 /* Writes the members that TARGET requests, and returns the HTTP status. */
 static int put_data(struct sc_jsonw *w, const struct sc_app *app, const struct sc_grant *grant,
 		    struct sc_span target)
 {
-	char decoded[3 * SC_HOST_NAME_MAX];
-	struct sc_bytes name = sc_bytes_fixed(decoded, sizeof(decoded));
-	const struct sc_host *host = NULL;
+	const struct sc_host *host;
 	struct sc_span value;
 	uint64_t after = 0;
 
+	if (query_value(target, "timelines", &value)) {
+		put_timelines(w, app, grant, value);
+		return 200;
+	}
 	if (!query_value(target, "detail", &value)) {
 		put_overview(w, app, grant);
 		return 200;
 	}
-	/* A stream that the overview omits is missing here too. A 403 would sign the page out. */
-	if (sc_percent_decode(&name, value, 0) == 0 &&
-	    sc_grant_allows(grant, SC_MAY_READ, sc_bytes_span(&name)))
-		host = sc_directory_host(app, sc_bytes_span(&name));
+	host = find_host(app, grant, value);
 	if (!host) {
 		sc_jsonw_str(w, "error", "no_such_stream");
 		return 404;
@@ -279,6 +309,7 @@ static bool wants_data(const struct sc_request *request)
 
 	return sc_span_is(sc_http_path(request->target), "/stats") &&
 	       (query_value(request->target, "overview", &value) ||
+		query_value(request->target, "timelines", &value) ||
 		query_value(request->target, "detail", &value));
 }
 
