@@ -3,6 +3,7 @@
 
 #include "base/file.h"
 #include "history/history.h"
+#include "overview.h"
 #include "sc-log.h"
 
 struct description {
@@ -149,11 +150,8 @@ static void print_json(const char *place, const struct description *d)
 
 static void print_row(const char *label, uint64_t offset, int64_t time_us)
 {
-	char time[SC_TIME_TEXT] = "an unknown time";
-
-	if (time_us)
-		sc_time_text(time_us, time);
-	printf("%s%" PRIu64 " at %s\n", label, offset, time);
+	printf("%s%" PRIu64 " at %s\n", label, offset,
+	       time_us ? TIME_TEXT(time_us) : "an unknown time");
 }
 
 static void print_text(const struct description *d)
@@ -162,7 +160,9 @@ static void print_text(const struct description *d)
 
 	printf("archive      %s\nstream id    %s\n", s->url, s->stream_id);
 	if (d->knows_rows)
-		printf("rows         %" PRIu64 "\n", d->rows);
+		display_field("rows", "%s", COUNT_TEXT(d->rows));
+	if (display_is_terminal())
+		display_field("size", "%s", BYTES_TEXT(s->file_bytes + s->shipped_bytes));
 	if (s->last_offset) {
 		print_row("first        ", s->first_offset, d->first_us);
 		print_row("last         ", s->last_offset, d->last_us);
@@ -190,7 +190,20 @@ static void print_summary(const char *place, const struct description *d)
 		puts(": archive, 0 rows");
 }
 
-int print_archive_info(const char *place, bool json, bool listed, struct sc_err *err)
+static void add_to_table(struct overview *list, const char *place, const struct description *d)
+{
+	const struct overview_archive archive = {
+		.rows = d->knows_rows ? COUNT_TEXT(d->rows) : DISPLAY_UNKNOWN,
+		.owner = d->state.host,
+		.bytes = d->state.file_bytes + d->state.shipped_bytes,
+		.last_us = d->last_us,
+		.is_empty = !d->state.last_offset,
+	};
+
+	overview_add_archive(list, sc_store_is_url(place) ? d->state.url : place, &archive);
+}
+
+int print_archive_info(const char *place, bool json, struct overview *list, struct sc_err *err)
 {
 	struct description d = { .rows = 0 };
 	struct sc_history *history = NULL;
@@ -204,7 +217,9 @@ int print_archive_info(const char *place, bool json, bool listed, struct sc_err 
 		rc = read_description(archive, &d, err);
 	if (rc == 0 && json)
 		print_json(place, &d);
-	else if (rc == 0 && listed)
+	else if (rc == 0 && list && display_is_terminal())
+		add_to_table(list, place, &d);
+	else if (rc == 0 && list)
 		print_summary(place, &d);
 	else if (rc == 0)
 		print_text(&d);

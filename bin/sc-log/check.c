@@ -1,4 +1,4 @@
-/* sc-log check: one line and an exit status, in the form of a Nagios plugin. */
+/* sc-log check: the exit status of a Nagios plugin, and its line unless the output is a terminal. */
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -12,22 +12,21 @@
 #include "base/file.h"
 #include "health/health.h"
 #include "log/seal/unsealed.h"
+#include "overview.h"
 #include "sc-log.h"
 
 #define LEVELS_WAIT_S 20
 #define PLAIN_WAIT_S \
 	240 /* outlasts the rebuild of a large index, and ends before the next cron job */
 
-enum { CHECK_OK, CHECK_WARNING, CHECK_CRITICAL, CHECK_UNKNOWN };
-
 static const struct {
-	const char *label, *word;
+	const char *label;
 	int rank; /* among the logs of a directory */
 } statuses[] = {
-	[CHECK_OK] = { "OK", "ok", 0 },
-	[CHECK_WARNING] = { "WARNING", "warning", 1 },
-	[CHECK_UNKNOWN] = { "UNKNOWN", "unknown", 2 },
-	[CHECK_CRITICAL] = { "CRITICAL", "critical", 3 },
+	[CHECK_OK] = { "OK", 0 },
+	[CHECK_WARNING] = { "WARNING", 1 },
+	[CHECK_UNKNOWN] = { "UNKNOWN", 2 },
+	[CHECK_CRITICAL] = { "CRITICAL", 3 },
 };
 
 const struct sc_opt check_options[] = {
@@ -87,36 +86,47 @@ static int await_writer(const char *path, unsigned limit_s, struct sc_err *err)
 		err, "find it with lslocks; if it is suspended, continue it with fg or kill -CONT");
 }
 
-static int measure(const struct check_opts *o, const char *path, struct sc_health *h,
-		   struct sc_losses *losses, struct sc_err *reminder, struct sc_err *err)
+struct result {
+	struct sc_log *log;
+	struct verdict verdict;
+	struct sc_losses losses;
+	struct sc_err reminder;
+};
+
+static void measure(const struct check_opts *o, const char *path, struct result *r)
 {
 	const struct sc_health_options limits = { o->max_age_ms, o->max_unarchived_ms, .look = true,
 						  .without_levels = !o->levels,
 						  .may_give_up = o->levels };
-	struct sc_log *log = NULL;
-	struct sc_err ignored;
+	struct sc_health *h = &r->verdict.health;
+	struct sc_err ignored, *err = &r->verdict.failure;
 	int rc = await_writer(path, o->levels ? LEVELS_WAIT_S : PLAIN_WAIT_S, err);
 
 	if (rc == 0)
-		rc = sc_log_open(path, SC_LOG_READ, &log, err);
+		rc = sc_log_open(path, SC_LOG_READ, &r->log, err);
 	if (rc == 0)
-		rc = sc_health_read(log, &limits, h, err);
+		rc = sc_health_read(r->log, &limits, h, err);
 	if (rc == 0) /* a record that cannot be read is among the problems */
-		(void)sc_archive_losses_list(log, losses, &ignored);
+		(void)sc_archive_losses_list(r->log, &r->losses, &ignored);
 	if (rc == 0)
-		(void)sc_unsealed_warning(log, &h->state, sc_wall_us(), reminder);
-	sc_log_close(log);
-	return rc;
+		(void)sc_unsealed_warning(r->log, &h->state, sc_wall_us(), &r->reminder);
+	r->verdict.failed = rc < 0;
+	r->verdict.without_levels = !o->levels;
+}
+
+static bool has_losses(const struct sc_losses *losses)
+{
+	struct sc_offsets rows;
+	enum sc_loss_state state;
+
+	return sc_losses_next(losses, 0, &rows, &state);
 }
 
 /* Losses that were accepted or requested are no problem, but those rows are not archived either. */
 static void describe_complete(const struct sc_losses *losses, struct sc_bytes *out)
 {
-	struct sc_offsets rows;
-	enum sc_loss_state state;
-
 	sc_bytes_puts(out, "; all rows are archived");
-	if (sc_losses_next(losses, 0, &rows, &state))
+	if (has_losses(losses))
 		sc_bytes_puts(out, ", except the losses that sc-log info lists");
 }
 
@@ -205,15 +215,16 @@ static void print_line(const struct check_opts *o, const char *path, int status,
 	putchar('\n');
 }
 
-static void print_json(const char *path, int status, const char *message, const struct sc_health *h)
+static void print_json(const char *path, const char *message, const struct verdict *v)
 {
+	const struct sc_health *h = &v->health;
 	struct sc_jsonw w = sc_jsonw_file(stdout);
 
 	sc_jsonw_object(&w, NULL);
-	sc_jsonw_str(&w, "status", statuses[status].word);
+	sc_jsonw_str(&w, "status", verdict_word(v));
 	sc_jsonw_str(&w, "log", path);
 	sc_jsonw_str(&w, "message", message);
-	if (status != CHECK_UNKNOWN) {
+	if (verdict_status(v) != CHECK_UNKNOWN) {
 		sc_jsonw_u64(&w, "rows", h->state.rows);
 		sc_jsonw_bool(&w, "retired", h->retired);
 		sc_jsonw_i64(&w, "age_ms", h->age_ms);
@@ -231,43 +242,93 @@ static void print_json(const char *path, int status, const char *message, const 
 }
 
 /* The line of a log in a directory goes to DETAILS, without performance data. Else that is NULL. */
-static void print_result(const struct check_opts *o, const char *path, int status,
-			 const char *message, const struct sc_health *h, FILE *details)
+static void print_result(const struct check_opts *o, const char *path, const struct result *r,
+			 FILE *details)
 {
+	const struct verdict *v = &r->verdict;
+	char message[8000] = "";
+	struct sc_bytes text = sc_bytes_fixed(message, sizeof(message) - 1);
+
+	if (v->failed)
+		sc_err_line(&v->failure, message, sizeof(message));
+	else
+		describe(o, &v->health, &r->losses, &text);
+	if (r->reminder.code)
+		sc_bytes_putf(&text, "; %s, %s", r->reminder.reason, sc_err_advice(&r->reminder));
 	if (o->common.json) {
-		print_json(path, status, message, h);
+		print_json(path, message, v);
 	} else if (details) {
-		print_status(details, status, path, message);
+		print_status(details, verdict_status(v), path, message);
 		putc('\n', details);
 	} else {
-		print_line(o, path, status, message, h);
+		print_line(o, path, verdict_status(v), message, &v->health);
 	}
 }
 
-static int check_log(const struct check_opts *o, const char *path, FILE *details)
+static void show_figures(const struct result *r)
 {
-	struct sc_health h = { .retired = false };
-	struct sc_losses losses = { .latest_us = 0 };
-	char message[8000] = "";
-	struct sc_bytes text = sc_bytes_fixed(message, sizeof(message) - 1);
-	struct sc_err err, reminder = { .code = 0 };
-	int status = CHECK_UNKNOWN;
+	const struct sc_health *h = &r->verdict.health;
+	char backup[DISPLAY_SIZE];
 
-	if (measure(o, path, &h, &losses, &reminder, &err) < 0) {
-		sc_err_line(&err, message, sizeof(message));
-	} else {
-		status = sc_health_is_unknown(&h) ? CHECK_UNKNOWN : (int)sc_health_worst(&h);
-		if (status == CHECK_WARNING && !o->levels)
-			status = CHECK_CRITICAL;
-		describe(o, &h, &losses, &text);
-		if (reminder.code)
-			sc_bytes_putf(&text, "; %s, %s", reminder.reason, sc_err_advice(&reminder));
+	if (h->state.rows || h->state.rows_before)
+		display_field("last row", "%s ago%s", SC_DURATION(h->age_ms),
+			      h->retired ? "; retired" : "");
+	else
+		display_field("last row", "none since its creation %s ago", SC_DURATION(h->age_ms));
+	display_field("backup", "%s", verdict_backup(&r->verdict, backup));
+	if (has_losses(&r->losses))
+		display_field("losses", "listed by sc-log info");
+}
+
+static void show_result(const char *path, const struct result *r, struct overview *table)
+{
+	if (r->reminder.code)
+		sc_say_warning(&r->reminder);
+	if (table) {
+		overview_add_log(table, path, r->log, &r->verdict);
+		return;
 	}
-	if (status != CHECK_OK || !o->common.quiet)
-		print_result(o, path, status, message, &h, details);
-	sc_losses_done(&losses);
-	sc_health_done(&h);
+	display_field("log", "%s", path);
+	if (!r->verdict.failed)
+		show_figures(r);
+	verdict_print(&r->verdict);
+}
+
+/* A log in a directory has DETAILS, or at a terminal a TABLE. */
+static int check_log(const struct check_opts *o, const char *path, FILE *details,
+		     struct overview *table)
+{
+	struct result r = { .log = NULL };
+	int status;
+
+	measure(o, path, &r);
+	status = verdict_status(&r.verdict);
+	if (status != CHECK_OK || !o->common.quiet) {
+		if (display_is_terminal())
+			show_result(path, &r, table);
+		else
+			print_result(o, path, &r, details);
+	}
+	sc_losses_done(&r.losses);
+	sc_health_done(&r.verdict.health);
+	sc_log_close(r.log);
 	return status;
+}
+
+static int check_logs_in_table(const struct check_opts *o, const struct sc_log_list *list)
+{
+	struct overview table;
+	int worst = CHECK_OK;
+
+	overview_init(&table);
+	for (size_t i = 0; i < list->count; i++) {
+		const int status = check_log(o, list->paths[i], NULL, &table);
+
+		if (statuses[status].rank > statuses[worst].rank)
+			worst = status;
+	}
+	overview_finish(&table);
+	return worst;
 }
 
 /* Monitors show only the first line, so it is a summary that names the worst log. */
@@ -280,7 +341,7 @@ static int check_logs(const struct check_opts *o, const char *dir, const struct 
 	int worst = CHECK_OK;
 
 	for (size_t i = 0; i < list->count; i++) {
-		int status = check_log(o, list->paths[i], details ? details : stdout);
+		int status = check_log(o, list->paths[i], details ? details : stdout, NULL);
 
 		counts[status]++;
 		if (statuses[status].rank > statuses[worst].rank) {
@@ -306,12 +367,18 @@ static int check_logs(const struct check_opts *o, const char *dir, const struct 
 
 int run_check(const void *given, char *const *operands, struct sc_err *err)
 {
+	const struct check_opts *o = given;
 	struct sc_log_list list;
 	int status;
 
+	display_init(o->common.json);
 	sc_log_list(operands[0], SC_LOG_INCOMPLETE, &list, err); /* check_log reports a failure */
-	status = list.count ? check_logs(given, operands[0], &list)
-			    : check_log(given, operands[0], NULL);
+	if (!list.count)
+		status = check_log(o, operands[0], NULL, NULL);
+	else if (display_is_terminal())
+		status = check_logs_in_table(o, &list);
+	else
+		status = check_logs(o, operands[0], &list);
 	sc_log_list_done(&list);
 	return status;
 }

@@ -11,6 +11,7 @@
 #include "log/seal/scrub.h"
 #include "log/seal/table_record.h"
 #include "log/seal/unsealed.h"
+#include "overview.h"
 #include "sc-log.h"
 #include "table/upkeep/upkeep.h"
 
@@ -75,11 +76,10 @@ static void print_table(const struct sc_log *log)
 		printf("table        not built yet; run sc-seal\n");
 	for (size_t i = 0; i < SC_COUNT(tables); i++)
 		if (tables[i]->location[0])
-			printf("table        %s (%llu rows, %llu file%s, %llu bytes)\n",
-			       tables[i]->location, (unsigned long long)tables[i]->rows,
-			       (unsigned long long)tables[i]->files,
-			       tables[i]->files == 1 ? "" : "s",
-			       (unsigned long long)tables[i]->bytes);
+			display_field("table", "%s (%s rows, %s file%s, %s)", tables[i]->location,
+				      COUNT_TEXT(tables[i]->rows), COUNT_TEXT(tables[i]->files),
+				      tables[i]->files == 1 ? "" : "s",
+				      BYTES_TEXT(tables[i]->bytes));
 	if (record.settings.sort_by[0])
 		printf("             sorted by %s\n", record.settings.sort_by);
 	if (record.settings.infer)
@@ -103,10 +103,10 @@ static void put_replica(const struct sc_log *log, struct sc_jsonw *w)
 static void print_replica(const struct sc_log *log)
 {
 	struct sc_replica_status status = sc_replica_status_read(log);
-	char synced[SC_TIME_TEXT] = "no known time";
+	char synced[DISPLAY_SIZE] = "no known time";
 
 	if (status.synced_us)
-		sc_time_text(status.synced_us, synced);
+		display_time(status.synced_us, synced);
 	printf("replica of   %s\n             %s, in sync at %s\n", sc_log_store(log),
 	       sc_replica_is_stale(&status)       ? "stale"
 	       : sc_replica_seems_leader(&status) ? "leader"
@@ -121,13 +121,12 @@ struct archive_info {
 	struct sc_ranges only; /* the offsets that the log no longer has */
 	const char *url;       /* NULL: it has none, or the record cannot be read */
 	const char *problem;
-	struct sc_health health; /* not read for a line of a list */
-	const char *level;
+	struct verdict verdict; /* not read for a line of a piped list */
 };
 
 static int read_status(struct sc_log *log, struct archive_info *a, struct sc_err *err)
 {
-	const struct sc_archive_status *seen = &a->health.archive;
+	const struct sc_archive_status *seen = &a->verdict.health.archive;
 	int rc = sc_archive_status(log, &a->status, err);
 
 	if (rc == 0 && seen->has_archive && seen->next < a->status.next)
@@ -178,9 +177,9 @@ static void print_archive(const struct archive_info *a, const char *separator)
 {
 	print_inline(stdout, a->url ? a->url : "unknown", 0);
 	if (a->status.next)
-		printf("%sup to offset %llu, %llu unarchived", separator,
+		printf("%sup to offset %llu, %s unarchived", separator,
 		       (unsigned long long)a->status.next - 1,
-		       (unsigned long long)a->status.unarchived_rows);
+		       COUNT_TEXT(a->status.unarchived_rows));
 	for (size_t i = 0; i < a->only.count; i++)
 		printf("%s%s%llu to %llu%s", i ? ", " : separator, i ? "" : "offsets ",
 		       (unsigned long long)a->only.items[i].first,
@@ -211,10 +210,15 @@ static void print_integrity(struct sc_log *log, bool archived)
 	printf("verified     every local file within the last %s",
 	       SC_DURATION((now_us - sc_scrub_verified_us(log, SC_RETAIN_LOCAL)) / 1000));
 	if (archived)
-		printf(", every archived one within %s",
+		printf(",%severy archived one within %s",
+		       display_is_terminal() ? "\n             " : " ",
 		       SC_DURATION((now_us - sc_scrub_verified_us(log, SC_RETAIN_ARCHIVE)) / 1000));
 	putchar('\n');
-	if (sc_damage_check(log, true, &damage, &damage) != 0)
+	if (sc_damage_check(log, true, &damage, &damage) == 0)
+		return;
+	if (display_is_terminal()) /* the remedy follows, among the problems */
+		display_field("damage", "%s", damage.reason);
+	else
 		printf("damage       %s; %s\n", damage.reason, sc_err_advice(&damage));
 }
 
@@ -284,21 +288,65 @@ static void put_outages(struct sc_log *log, struct sc_jsonw *w)
 	sc_bytes_done(&text);
 }
 
+static int64_t outage_ms(const struct sc_outage *o)
+{
+	return ((o->ended_us ? o->ended_us : sc_wall_us()) - o->began_us) / 1000;
+}
+
 static void print_outage(const struct sc_outage *o)
 {
 	char began[SC_TIME_TEXT];
 
 	sc_time_text(o->began_us, began);
 	printf("             %s at %s for %s, before offset %llu%s%s", o->kind, began,
-	       SC_DURATION(((o->ended_us ? o->ended_us : sc_wall_us()) - o->began_us) / 1000),
-	       (unsigned long long)o->next_offset, o->resumed ? " (resumed)" : "",
-	       o->reason[0] ? ": " : "");
+	       SC_DURATION(outage_ms(o)), (unsigned long long)o->next_offset,
+	       o->resumed ? " (resumed)" : "", o->reason[0] ? ": " : "");
 	print_inline(stdout, o->reason, 0);
 	putchar('\n');
 }
 
+/* In the words of the status page. */
+static const char *outage_name(const char *kind)
+{
+	static const struct {
+		const char *kind, *name;
+	} names[] = {
+		{ "start", "No capture was connected" },
+		{ "disconnect", "The connection was lost" },
+		{ "open", "No capture is listening" },
+		{ "merged", "Several outages or gaps" },
+		{ "gap", "Messages were missed" },
+		{ "reset", "The cursor was reset" },
+	};
+
+	for (size_t i = 0; i < SC_COUNT(names); i++)
+		if (strcmp(kind, names[i].kind) == 0)
+			return names[i].name;
+	return kind;
+}
+
+static void add_outage(struct display_table *table, const struct sc_outage *o)
+{
+	char offset[DISPLAY_SIZE] = "", event[DISPLAY_SIZE + sizeof(o->reason)];
+	const char *const cells[DISPLAY_COLUMNS_MAX] = { TIME_TEXT(o->began_us),
+							 SC_DURATION(outage_ms(o)), offset, event };
+
+	sc_u64_digits(offset, o->next_offset);
+	snprintf(event, sizeof(event), "%s%s%s%s", outage_name(o->kind),
+		 o->resumed ? " (resumed)" : "", o->reason[0] ? ": " : "", o->reason);
+	display_table_add(table, cells);
+}
+
 static void print_outages(struct sc_log *log)
 {
+	static const struct display_column columns[] = {
+		{ "BEGAN", DISPLAY_TEXT },
+		{ "LASTED", DISPLAY_NUMBER },
+		{ "NEXT ROW", DISPLAY_NUMBER },
+		{ "EVENT", DISPLAY_PROSE },
+		{ .title = NULL },
+	};
+	struct display_table table = { .columns = columns, .indent = 2 };
 	struct sc_bytes text = read_outages(log);
 	struct sc_span rest = sc_bytes_span(&text);
 	size_t count = 0;
@@ -312,9 +360,14 @@ static void print_outages(struct sc_log *log)
 		struct sc_span line = sc_span_split(&rest, '\n');
 		struct sc_outage outage;
 
-		if (count <= OUTAGES_SHOWN && sc_outage_parse(line, &outage))
+		if (count > OUTAGES_SHOWN || !sc_outage_parse(line, &outage))
+			continue;
+		if (display_is_terminal())
+			add_outage(&table, &outage);
+		else
 			print_outage(&outage);
 	}
+	display_table_finish(&table);
 	sc_bytes_done(&text);
 }
 
@@ -331,28 +384,28 @@ static void put_consumer(void *w, const struct sc_health_consumer *c)
 
 static void print_consumer(void *unused, const struct sc_health_consumer *c)
 {
+	char lag[2 * DISPLAY_SIZE] = "";
+
 	(void)unused;
-	printf("consumer     %s: %s, at offset %llu", c->name, sc_consumer_state_word(c->state),
-	       (unsigned long long)c->report.finished);
 	if (c->lag_rows)
-		printf(", %llu row%s and %s behind", (unsigned long long)c->lag_rows,
-		       c->lag_rows == 1 ? "" : "s", SC_DURATION(c->lag_ms));
-	putchar('\n');
+		snprintf(lag, sizeof(lag), ", %s row%s and %s behind", COUNT_TEXT(c->lag_rows),
+			 c->lag_rows == 1 ? "" : "s", SC_DURATION(c->lag_ms));
+	display_field("consumer", "%s: %s, at offset %llu%s", c->name,
+		      sc_consumer_state_word(c->state), (unsigned long long)c->report.finished,
+		      lag);
 }
 
-/* What sc-log check --levels finds. Returns its status, in the word of its JSON. */
-static const char *read_health(struct sc_log *log, struct sc_health *health)
+/* What sc-log check --levels finds. */
+static void read_health(struct sc_log *log, bool listed, struct verdict *v)
 {
-	const struct sc_health_options options = { -1, -1, .look = true, .may_give_up = true };
-	struct sc_err err;
-	int rc = sc_health_read(log, &options, health, &err);
+	const struct sc_health_options options = { -1, -1, .look = true, .may_give_up = true,
+						   .lists_events = display_is_terminal() &&
+								   !listed };
 
-	if (health->archive_hangs)
+	v->failed = sc_health_read(log, &options, &v->health, &v->failure) < 0;
+	if (v->health.archive_hangs && !display_is_terminal())
 		sc_say(SC_WARNING, "the archive of log '%s' does not respond; check its mount",
 		       sc_log_path(log));
-	if (rc < 0 || sc_health_is_unknown(health))
-		return "unknown";
-	return sc_health_level_word(sc_health_worst(health));
 }
 
 static void put_health(struct sc_log *log, const struct sc_health *health, const char *level,
@@ -371,6 +424,8 @@ static void print_health(struct sc_log *log, const struct sc_health *health, con
 {
 	recording_print(log, health);
 	sc_health_each_consumer(log, print_consumer, NULL);
+	if (display_is_terminal()) /* there it comes last, so that it stays on the screen */
+		return;
 	printf("health       %s\n", level);
 	for (int i = 0; i < SC_PROBLEM_COUNT; i++) {
 		if (!health->problems[i])
@@ -420,7 +475,7 @@ static int put_info(struct sc_log *log, const struct sc_log_state *s, const stru
 	put_table(log, &w);
 	put_losses(log, &w);
 	put_outages(log, &w);
-	put_health(log, &a->health, a->level, &w);
+	put_health(log, &a->verdict.health, verdict_word(&a->verdict), &w);
 	sc_jsonw_array(&w, "schemas");
 	sc_jsonw_check(&w, sc_log_schemas(log, put_schema, &w, err));
 	sc_jsonw_end(&w);
@@ -433,32 +488,27 @@ static int put_info(struct sc_log *log, const struct sc_log_state *s, const stru
 static void print_text(struct sc_log *log, const struct sc_log_state *s,
 		       const struct sc_log_usage *u, const struct archive_info *a)
 {
-	char first[SC_TIME_TEXT], last[SC_TIME_TEXT];
-
-	printf("log          %s\nstream id    %s\n", sc_log_path(log), sc_log_stream_id(log));
-	printf("rows         %llu (%llu bytes of lines)\n", (unsigned long long)s->rows,
-	       (unsigned long long)s->bytes);
+	display_field("log", "%s", sc_log_path(log));
+	display_field("stream id", "%s", sc_log_stream_id(log));
+	display_field("rows", "%s (%s of lines)", COUNT_TEXT(s->rows), BYTES_TEXT(s->bytes));
 	if (s->rows) {
-		sc_time_text(s->first_us, first);
-		sc_time_text(s->last_us, last);
-		printf("first        %llu at %s\nlast         %llu at %s\n",
-		       (unsigned long long)s->first_offset, first,
-		       (unsigned long long)s->last_offset, last);
+		display_field("first", "%llu at %s", (unsigned long long)s->first_offset,
+			      TIME_TEXT(s->first_us));
+		display_field("last", "%llu at %s", (unsigned long long)s->last_offset,
+			      TIME_TEXT(s->last_us));
 	}
-	printf("next         %llu\ncommits      %llu\n", (unsigned long long)s->next_offset,
-	       (unsigned long long)s->commit_seq);
+	display_field("next", "%llu", (unsigned long long)s->next_offset);
+	display_field("commits", "%s", COUNT_TEXT(s->commit_seq));
 	if (s->segments)
-		printf("segments     %llu (%llu bytes on disk, %llu rows, %llu bytes of lines)\n",
-		       (unsigned long long)s->segments, (unsigned long long)u->segment_bytes,
-		       (unsigned long long)s->sealed_rows, (unsigned long long)s->sealed_bytes);
-	printf("journals     %llu (%llu bytes on disk)\nindex        %llu bytes, %llu reader%s\n",
-	       (unsigned long long)s->journals, (unsigned long long)u->journal_bytes,
-	       (unsigned long long)u->index_bytes, (unsigned long long)u->readers,
-	       u->readers == 1 ? "" : "s");
-	if (sc_log_retirement(log).end_offset) {
-		sc_time_text(sc_log_retirement(log).at_us, last);
-		printf("retired      %s\n", last);
-	}
+		display_field("segments", "%s (%s on disk, %s rows, %s of lines)",
+			      COUNT_TEXT(s->segments), BYTES_TEXT(u->segment_bytes),
+			      COUNT_TEXT(s->sealed_rows), BYTES_TEXT(s->sealed_bytes));
+	display_field("journals", "%s (%s on disk)", COUNT_TEXT(s->journals),
+		      BYTES_TEXT(u->journal_bytes));
+	display_field("index", "%s, %s reader%s", BYTES_TEXT(u->index_bytes),
+		      COUNT_TEXT(u->readers), u->readers == 1 ? "" : "s");
+	if (sc_log_retirement(log).end_offset)
+		display_field("retired", "%s", TIME_TEXT(sc_log_retirement(log).at_us));
 	if (sc_log_store(log))
 		print_replica(log);
 	if (!sc_retention_is_empty(&sc_settings_of(log)->retention)) {
@@ -474,8 +524,10 @@ static void print_text(struct sc_log *log, const struct sc_log_state *s,
 	print_table(log);
 	print_losses(log);
 	print_outages(log);
-	print_health(log, &a->health, a->level);
-	printf("message max  %llu\n", (unsigned long long)sc_log_message_max(log));
+	print_health(log, &a->verdict.health, verdict_word(&a->verdict));
+	display_field("message max", "%s",
+		      display_is_terminal() ? BYTES_TEXT(sc_log_message_max(log))
+					    : COUNT_TEXT(sc_log_message_max(log)));
 	if (sc_log_schema(log)) {
 		struct sc_span text = sc_schema_text(sc_log_schema(log));
 
@@ -508,7 +560,7 @@ static void print_summary(struct sc_log *log, const struct sc_log_state *s,
 		print_archive(a, ", ");
 }
 
-static int describe_log(const char *path, bool json, bool listed, struct sc_err *err)
+static int describe_log(const char *path, bool json, struct overview *list, struct sc_err *err)
 {
 	struct sc_bytes text = { .max = 64U << 20 };
 	struct archive_info archive = { .url = NULL };
@@ -522,16 +574,18 @@ static int describe_log(const char *path, bool json, bool listed, struct sc_err 
 		rc = sc_log_state(log, &state, err);
 	if (rc == 0)
 		rc = sc_log_usage(log, &usage, err);
-	if (rc == 0 && (json || !listed))
-		archive.level = read_health(log, &archive.health);
+	if (rc == 0 && (json || !list || display_is_terminal()))
+		read_health(log, list != NULL, &archive.verdict);
 	if (rc == 0)
 		read_archive(log, state.floor, &archive);
-	if (rc == 0 && (json || !listed))
+	if (rc == 0 && (json || !list))
 		rc = json ? put_info(log, &state, &usage, &archive, &text, err)
 			  : sc_log_sources(log, add_source_line, &text, err);
 	if (rc == SC_E_NOMEM)
 		sc_err_nomem(err, "cannot describe the log");
-	if (rc == 0 && !json && listed) {
+	if (rc == 0 && list && display_is_terminal()) {
+		overview_add_log(list, path, log, &archive.verdict);
+	} else if (rc == 0 && !json && list) {
 		print_inline(stdout, path, 0);
 		print_summary(log, &state, &archive);
 	} else if (rc == 0 && !json) {
@@ -539,13 +593,15 @@ static int describe_log(const char *path, bool json, bool listed, struct sc_err 
 	}
 	if (rc == 0 && text.len)
 		fwrite(text.data, 1, text.len, stdout);
+	if (rc == 0 && !list && display_is_terminal())
+		verdict_print(&archive.verdict);
 	if (rc == 0 && sc_unsealed_warning(log, &state, sc_wall_us(), &warning))
 		sc_say_warning(&warning);
 	if (rc == 0)
 		sc_health_warn_of_limits(log, NULL, sc_say_warning);
 	if (rc == 0 && archive.url && !sc_log_retirement(log).end_offset)
 		sc_pages_notice_near(log, sc_say_warning);
-	sc_health_done(&archive.health);
+	sc_health_done(&archive.verdict.health);
 	sc_ranges_done(&archive.only);
 	sc_archive_record_done(&archive.record);
 	sc_bytes_done(&text);
@@ -553,10 +609,10 @@ static int describe_log(const char *path, bool json, bool listed, struct sc_err 
 	return rc;
 }
 
-static int describe(const char *path, bool json, bool listed, struct sc_err *err)
+static int describe(const char *path, bool json, struct overview *list, struct sc_err *err)
 {
-	return sc_log_is_archive(path) ? print_archive_info(path, json, listed, err)
-				       : describe_log(path, json, listed, err);
+	return sc_log_is_archive(path) ? print_archive_info(path, json, list, err)
+				       : describe_log(path, json, list, err);
 }
 
 static void print_failure(const char *path, bool json, const struct sc_err *err)
@@ -587,25 +643,41 @@ static int list_archives(const char *url, struct sc_log_list *list, struct sc_er
 	return list->count ? 0 : err->code;
 }
 
-int run_info(const void *given, char *const *operands, struct sc_err *err)
+static int describe_each(const struct sc_log_list *list, bool json, struct sc_err *err)
 {
-	const struct plain_opts *o = given;
-	struct sc_log_list list;
+	struct overview overview;
 	struct sc_err failure;
-	int rc = sc_log_list(operands[0], SC_LOG_INCOMPLETE, &list, err);
+	int rc = 0;
 
-	if (rc == 0 && !list.count)
-		rc = describe(operands[0], o->common.json, false, err);
-	if (rc == SC_E_NOLOG && sc_store_is_url(operands[0]) && !sc_store_is_web(operands[0]))
-		rc = list_archives(operands[0], &list, err);
-	for (size_t i = 0; i < list.count; i++) {
-		if (describe(list.paths[i], o->common.json, true, &failure) == 0)
+	overview_init(&overview);
+	for (size_t i = 0; i < list->count; i++) {
+		if (describe(list->paths[i], json, &overview, &failure) == 0)
 			continue;
-		print_failure(list.paths[i], o->common.json, &failure);
+		if (display_is_terminal())
+			overview_add_failure(&overview, list->paths[i], &failure);
+		else
+			print_failure(list->paths[i], json, &failure);
 		if (rc == 0)
 			*err = failure;
 		rc = err->code;
 	}
+	overview_finish(&overview);
+	return display_is_terminal() ? sc_code_status(rc) : rc; /* the error has been shown */
+}
+
+int run_info(const void *given, char *const *operands, struct sc_err *err)
+{
+	const struct plain_opts *o = given;
+	struct sc_log_list list;
+	int rc = sc_log_list(operands[0], SC_LOG_INCOMPLETE, &list, err);
+
+	display_init(o->common.json);
+	if (rc == 0 && !list.count)
+		rc = describe(operands[0], o->common.json, NULL, err);
+	if (rc == SC_E_NOLOG && sc_store_is_url(operands[0]) && !sc_store_is_web(operands[0]))
+		rc = list_archives(operands[0], &list, err);
+	if (list.count)
+		rc = describe_each(&list, o->common.json, err);
 	sc_log_list_done(&list);
 	return rc;
 }

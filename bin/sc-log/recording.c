@@ -1,6 +1,7 @@
 /* recording.c: the part of `info` that shows how well a log's capture records its feed. */
 #include <inttypes.h>
 
+#include "display.h"
 #include "health/coverage.h"
 #include "sc-log.h"
 
@@ -47,21 +48,23 @@ void recording_put(struct sc_log *log, const struct sc_health *health, struct sc
 
 static void print_share(const char *label, const char *window, const struct sc_share *share)
 {
-	char percent[SC_PERCENT_SIZE];
+	char percent[SC_PERCENT_SIZE], text[256] = "";
+	struct sc_bytes details = sc_bytes_fixed(text, sizeof(text) - 1);
 
-	printf("%-13s%s: ", label, window);
 	if (!share->known_us) {
-		puts("unknown");
+		display_field(label, "%s: unknown", window);
 		return;
 	}
-	printf("%s%%", sc_coverage_percent(share, percent));
 	if (share->known_us < share->window_us)
-		printf(" of the %s on record", SC_DURATION(ms_rounded_up(share->known_us)));
+		sc_bytes_putf(&details, " of the %s on record",
+			      SC_DURATION(ms_rounded_up(share->known_us)));
 	if (share->outage_us)
-		printf(", %s missed", SC_DURATION(ms_rounded_up(share->outage_us)));
+		sc_bytes_putf(&details, ", %s missed",
+			      SC_DURATION(ms_rounded_up(share->outage_us)));
 	if (share->resumed_us)
-		printf(", %s bridged by resuming", SC_DURATION(ms_rounded_up(share->resumed_us)));
-	putchar('\n');
+		sc_bytes_putf(&details, ", %s bridged by resuming",
+			      SC_DURATION(ms_rounded_up(share->resumed_us)));
+	display_field(label, "%s: %s%%%s", window, sc_coverage_percent(share, percent), text);
 }
 
 void recording_print(struct sc_log *log, const struct sc_health *health)

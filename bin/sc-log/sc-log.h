@@ -155,8 +155,9 @@ int run_revive(const void *given, char *const *operands, struct sc_err *err);
 int run_source(const void *given, char *const *operands, struct sc_err *err);
 int run_reindex(const void *given, char *const *operands, struct sc_err *err);
 
-/* archive.c: info and verify for the archive at PLACE. LISTED: as one line of a directory's list. */
-int print_archive_info(const char *place, bool json, bool listed, struct sc_err *err);
+/* archive.c: info and verify for the archive at PLACE. LIST is that of its directory, or NULL. */
+struct overview;
+int print_archive_info(const char *place, bool json, struct overview *list, struct sc_err *err);
 int verify_archive(const struct verify_opts *o, const char *place, struct sc_err *err);
 
 /* schema.c */

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/advice.h"
 #include "base/bytes.h"
 #include "base/hex.h"
 #include "base/err_internal.h"
@@ -219,15 +220,36 @@ int sc_err_on(struct sc_err *err, const char *kind, const char *name)
 	return err->code;
 }
 
+/* struct sc_err has a released size, so the commands follow the NUL of the advice. 0: they do not fit. */
+static size_t commands_position(const struct sc_err *err)
+{
+	const size_t used = strlen(err->whole_next) + 1;
+
+	return used > 1 && used + sizeof(struct sc_commands) <= sizeof(err->whole_next) ? used : 0;
+}
+
+struct sc_commands sc_err_commands(const struct sc_err *err)
+{
+	struct sc_commands commands = { .edges = 0 };
+
+	if (err->next[0] && commands_position(err))
+		memcpy(&commands, err->whole_next + commands_position(err), sizeof(commands));
+	return commands;
+}
+
 int sc_err_next(struct sc_err *err, const char *next, ...)
 {
+	struct sc_commands commands;
 	va_list args;
 
 	if (!err)
 		return SC_E_INTERNAL;
 	va_start(args, next);
-	text_format(err->whole_next, sizeof(err->whole_next), next, args);
+	commands = sc_advice_format(text_format, err->whole_next, sizeof(err->whole_next), next,
+				    args);
 	va_end(args);
+	if (commands_position(err))
+		memcpy(err->whole_next + commands_position(err), &commands, sizeof(commands));
 	text_set(err->next, sizeof(err->next), err->whole_next);
 	return err->code;
 }

@@ -14,8 +14,8 @@
 #define RESTARTS_MAX 3
 #define STANDBY_MS 600000 /* that an active feed may be without a ready standby connection */
 #define RESTART_OR_ACCEPT \
-	"start sc-capture again, or if the recording is over, run: rm %s/" SC_STATUS_DIR \
-	"/" SC_STATUS_CAPTURE
+	"start sc-capture again, or if the recording is over, run: " SC_CMD "rm %s/" SC_STATUS_DIR \
+	"/" SC_STATUS_CAPTURE SC_CMD_END
 
 uint64_t sc_health_count_restart(const struct sc_status *previous)
 {
@@ -141,18 +141,29 @@ static void examine_process(struct sc_exam *e, bool runs)
 		examine_ended(e);
 }
 
+static void add_gap(struct sc_exam *e)
+{
+	const struct sc_status *c = &e->h->capture;
+	char event[128];
+
+	snprintf(event, sizeof(event),
+		 "the capture missed messages %s ago (%" PRIu64 " times so far)",
+		 SC_DURATION(sc_exam_ms_since((int64_t)c->gap_us)), c->gaps);
+	if (e->o->lists_events)
+		sc_exam_add(e, SC_FOUND_GAP, "%s", event);
+	else
+		sc_exam_add(e, SC_FOUND_GAP,
+			    "%s; " SC_CMD "sc-log info %s" SC_CMD_END " lists the outages", event,
+			    SC_WORD(e->path));
+}
+
 static void examine_gaps(struct sc_exam *e)
 {
 	const struct sc_status *c = &e->h->capture;
 	const bool is_current = c->end == SC_CAPTURE_UNFINISHED;
 
 	if (sc_exam_is_within(c->gap_us, SC_HEALTH_RECENT_MS))
-		sc_exam_add(e, SC_FOUND_GAP,
-			    "the capture missed messages %s ago (%" PRIu64
-			    " times so far); sc-log info %s "
-			    "lists the outages",
-			    SC_DURATION(sc_exam_ms_since((int64_t)c->gap_us)), c->gaps,
-			    SC_WORD(e->path));
+		add_gap(e);
 	if (c->unchecked_us &&
 	    (is_current || sc_exam_is_within(c->unchecked_us, SC_HEALTH_RECENT_MS)))
 		sc_exam_add(

@@ -7,6 +7,7 @@
 #include "log/report/jobs.h"
 
 #define MINUTE_MS INT64_C(60000)
+#define OR_RETIRE "or if it is no longer needed, run: " SC_CMD "%s" SC_CMD_END
 
 struct listing {
 	struct sc_log *log;
@@ -97,24 +98,25 @@ static void examine_consumer(void *arg, const struct sc_health_consumer *c)
 	char retire[PATH_MAX];
 	struct sc_bytes text = sc_bytes_fixed(retire, sizeof(retire) - 1);
 
-	sc_bytes_putf(&text, "if it is no longer needed, run: sc-log retire %s --consumer=%s",
-		      SC_WORD(e->path), SC_WORD(c->name));
+	sc_bytes_putf(&text, "sc-log retire %s --consumer=%s", SC_WORD(e->path), SC_WORD(c->name));
 	retire[text.len] = '\0';
 	if (sc_jobs_consumer_is_suspended(e->path, c->name))
 		sc_exam_add(e, SC_FOUND_CONSUMER,
 			    "consumer '%s' or its server is suspended; " SC_CONTINUE_IT, c->name);
 	else if (c->state == SC_CONSUMER_FAILED)
 		sc_exam_add(e, SC_FOUND_CONSUMER,
-			    "consumer '%s' has failed%s%s; read its errors and run it again, or %s",
+			    "consumer '%s' has failed%s%s; read its errors and run it "
+			    "again, " OR_RETIRE,
 			    c->name, c->report.text[0] ? ": " : "", c->report.text, retire);
 	else if (c->state == SC_CONSUMER_KILLED)
 		sc_exam_add(e, SC_FOUND_CONSUMER,
 			    "consumer '%s' was killed, is suspended or has lost its server; start "
-			    "it again, or %s",
+			    "it again, " OR_RETIRE,
 			    c->name, retire);
 	else if (c->lag_ms > lag_max_ms(c->name))
-		sc_exam_add(e, SC_FOUND_CONSUMER_BEHIND, "consumer '%s' is %s behind; %s, or %s",
-			    c->name, SC_DURATION(c->lag_ms),
+		sc_exam_add(e, SC_FOUND_CONSUMER_BEHIND,
+			    "consumer '%s' is %s behind; %s, " OR_RETIRE, c->name,
+			    SC_DURATION(c->lag_ms),
 			    c->state == SC_CONSUMER_RUNNING
 				    ? "check its command (--exec-timeout ends one that hangs)"
 				    : "run it",

@@ -7,7 +7,7 @@
 #include "log/report/losses.h"
 #include "log/seal/damage.h"
 
-#define LOSS_REMEDY "; put them back, or run: sc-seal %s --accept-loss"
+#define LOSS_REMEDY "; put them back, or run: " SC_CMD "sc-seal %s --accept-loss" SC_CMD_END
 
 static int examine_files(struct sc_exam *e, struct sc_err *err)
 {
@@ -33,12 +33,12 @@ static void add_lost_rows(struct sc_exam *e, const struct sc_err *fault)
 {
 	const char *problem = sc_archive_problem(&e->h->archive);
 
-	if (sc_log_store(e->log))
-		sc_exam_add(e, SC_FOUND_LOST, "%s at offsets %" PRIu64 " to %" PRIu64 "; %s",
-			    problem, fault->first, fault->last, sc_err_advice(fault));
-	else
+	if (!sc_log_store(e->log))
 		sc_exam_add(e, SC_FOUND_LOST, "%s at offsets %" PRIu64 " to %" PRIu64 LOSS_REMEDY,
 			    problem, fault->first, fault->last, SC_WORD(e->path));
+	else if (sc_exam_add(e, SC_FOUND_LOST, "%s at offsets %" PRIu64 " to %" PRIu64 "; %s",
+			     problem, fault->first, fault->last, sc_err_advice(fault)))
+		e->h->commands[SC_PROBLEM_LOST] = sc_err_commands(fault);
 }
 
 /* What the archive is like now overrides what sc-seal last found. */
@@ -81,8 +81,9 @@ static int examine_archive(struct sc_exam *e, struct sc_err *err)
 			    "and follow its advice",
 			    sc_archive_problem(&h->archive));
 	else if (h->archive.problem == SC_CAUSE_LOST)
-		sc_exam_add(e, SC_FOUND_LOST, "%s, which sc-log info lists" LOSS_REMEDY,
-			    sc_archive_problem(&h->archive), SC_WORD(e->path));
+		sc_exam_add(e, SC_FOUND_LOST, "%s%s" LOSS_REMEDY, sc_archive_problem(&h->archive),
+			    e->o->lists_events ? "" : ", which sc-log info lists",
+			    SC_WORD(e->path));
 	else if (h->archive.problem)
 		sc_exam_add(e, kind_of(h->archive.problem), "%s, see the errors of sc-seal",
 			    sc_archive_problem(&h->archive));

@@ -67,8 +67,11 @@ struct sc_exam {
 	bool short_of_memory;
 };
 
-/* Each kind of problem keeps its first finding of the highest level. The text names the remedy. */
-__attribute__((format(printf, 3, 4))) void sc_exam_add(struct sc_exam *e, enum sc_finding finding,
+/*
+ * Each kind of problem keeps its first finding of the highest level; returns whether that is this one.
+ * The text names the remedy, with each command between SC_CMD and SC_CMD_END.
+ */
+__attribute__((format(printf, 3, 4))) bool sc_exam_add(struct sc_exam *e, enum sc_finding finding,
 						       const char *format, ...);
 void sc_exam_add_error(struct sc_exam *e, enum sc_finding finding, const struct sc_err *err);
 

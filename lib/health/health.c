@@ -75,7 +75,13 @@ uint64_t sc_exam_modified_us(const struct sc_exam *e, const char *name, bool non
 	return (uint64_t)st.st_mtim.tv_sec * 1000000 + (uint64_t)st.st_mtim.tv_nsec / 1000;
 }
 
-void sc_exam_add(struct sc_exam *e, enum sc_finding finding, const char *format, ...)
+__attribute__((format(printf, 3, 0))) static void print_text(char *ret_text, size_t size,
+							     const char *format, va_list args)
+{
+	vsnprintf(ret_text, size, format, args);
+}
+
+bool sc_exam_add(struct sc_exam *e, enum sc_finding finding, const char *format, ...)
 {
 	const enum sc_problem problem = findings[finding].problem;
 	const enum sc_severity severity = findings[finding].severity;
@@ -86,20 +92,22 @@ void sc_exam_add(struct sc_exam *e, enum sc_finding finding, const char *format,
 	va_list args;
 
 	if (level <= e->h->levels[problem] || (needs_levels && e->o->without_levels))
-		return;
+		return false;
 	va_start(args, format);
-	vsnprintf(text, sizeof(text), format, args);
+	e->h->commands[problem] = sc_advice_format(print_text, text, sizeof(text), format, args);
 	va_end(args);
 	free(e->h->problems[problem]);
 	e->h->levels[problem] = level;
 	e->h->needs_levels[problem] = needs_levels;
 	e->h->problems[problem] = sc_span_dup(sc_span_str(text));
 	e->short_of_memory |= !e->h->problems[problem];
+	return true;
 }
 
 void sc_exam_add_error(struct sc_exam *e, enum sc_finding finding, const struct sc_err *err)
 {
-	sc_exam_add(e, finding, "%s: %s; %s", err->object, err->reason, sc_err_advice(err));
+	if (sc_exam_add(e, finding, "%s: %s; %s", err->object, err->reason, sc_err_advice(err)))
+		e->h->commands[findings[finding].problem] = sc_err_commands(err);
 }
 
 static int examine_rows(struct sc_exam *e, struct sc_err *err)
@@ -151,7 +159,8 @@ static void examine_backlog(struct sc_exam *e)
 			    SC_DURATION(h->unarchived_ms));
 	if (h->archive.has_archive && e->o->max_unarchived_ms < 0 &&
 	    h->unarchived_ms > SC_HEALTH_DAILY_MS)
-		sc_exam_add(e, SC_FOUND_ARCHIVE_BEHIND, "the archive is %s behind, run: %s",
+		sc_exam_add(e, SC_FOUND_ARCHIVE_BEHIND,
+			    "the archive is %s behind, run: " SC_CMD "%s" SC_CMD_END,
 			    SC_DURATION(h->unarchived_ms), seal_command(e, true, command));
 }
 
@@ -159,8 +168,9 @@ static void examine_clock(struct sc_exam *e)
 {
 	struct sc_err problem;
 
-	if (sc_log_ahead_us(e->log, &problem))
-		sc_exam_add(e, SC_FOUND_CLOCK, "%s; %s", problem.reason, sc_err_advice(&problem));
+	if (sc_log_ahead_us(e->log, &problem) &&
+	    sc_exam_add(e, SC_FOUND_CLOCK, "%s; %s", problem.reason, sc_err_advice(&problem)))
+		e->h->commands[SC_PROBLEM_CLOCK] = sc_err_commands(&problem);
 	e->h->clock_jumped = sc_jump_withholds(e->log, &problem);
 	if (e->h->clock_jumped)
 		sc_exam_add(e, SC_FOUND_CLOCK_JUMPED, "%s; %s", problem.reason,
@@ -204,8 +214,8 @@ static void examine_maintenance(struct sc_exam *e)
 		sc_exam_add(e, SC_FOUND_MAINTENANCE, "%s", e->o->maintenance);
 	else if (jobs && !explains_maintenance(e->h))
 		sc_exam_add(e, report.failing ? SC_FOUND_MAINTENANCE : SC_FOUND_MISCONFIGURED,
-			    "%s; this lasts until sc-seal succeeds, run: %s", report.text,
-			    seal_command(e, archives, command));
+			    "%s; this lasts until sc-seal succeeds, run: " SC_CMD "%s" SC_CMD_END,
+			    report.text, seal_command(e, archives, command));
 }
 
 static void examine_refused(struct sc_exam *e)

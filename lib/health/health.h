@@ -10,6 +10,7 @@
 #define SC_HEALTH_HEALTH_H
 
 #include "archive/compare/holdings.h"
+#include "base/advice.h"
 #include "log/report/status.h"
 
 #define SC_HEALTH_RECENT_MS 3600000 /* how long a finished event is reported */
@@ -51,6 +52,7 @@ struct sc_health_options {
 	bool without_levels;     /* omit what must not fail a check without --levels */
 	/* Stop waiting for an archive that hangs. Only for the main thread of a short-lived program. */
 	bool may_give_up;
+	bool lists_events; /* the caller shows the outages and losses, so no problem refers to sc-log info */
 };
 
 struct sc_health {
@@ -65,6 +67,7 @@ struct sc_health {
 	char *problems[SC_PROBLEM_COUNT];     /* each with its remedy; NULL: absent */
 	enum sc_health_level levels[SC_PROBLEM_COUNT];
 	bool needs_levels[SC_PROBLEM_COUNT]; /* a check without levels omits it */
+	struct sc_commands commands[SC_PROBLEM_COUNT]; /* within each problem */
 };
 
 /* HEALTH is zero or the result of an earlier call. It needs sc_health_done, also after a failure. */

@@ -12,22 +12,23 @@ static void add(struct sc_exam *e, const struct sc_layout_file *file, const char
 	const char *log = SC_WORD(e->path);
 
 	if (file->if_damaged == SC_IF_DAMAGED_UNKNOWN)
-		sc_exam_add(
-			e, SC_FOUND_DAMAGE,
-			"%s is damaged and may hide a failure; check that job, and restart it or "
-			"run: rm %s/%s",
-			name, log, name);
+		sc_exam_add(e, SC_FOUND_DAMAGE,
+			    "%s is damaged and may hide a failure; check that job, and restart it "
+			    "or run: " SC_CMD "rm %s/%s" SC_CMD_END,
+			    name, log, name);
 	else if (file->if_damaged == SC_IF_DAMAGED_DELAYS)
-		sc_exam_add(
-			e, SC_FOUND_DAMAGE,
-			"%s is damaged, which delays expiry; check the clock, and run: sc-seal %s",
-			name, log);
+		sc_exam_add(e, SC_FOUND_DAMAGE,
+			    "%s is damaged, which delays expiry; check the clock, and run: " SC_CMD
+			    "sc-seal %s" SC_CMD_END,
+			    name, log);
 	else if (file->if_damaged == SC_IF_DAMAGED_KEPT)
 		sc_exam_add(e, SC_FOUND_DAMAGE,
-			    "%s cannot be read; move it away, and run: sc-seal %s --scrub 0", name,
-			    log);
+			    "%s cannot be read; move it away, and run: " SC_CMD
+			    "sc-seal %s --scrub 0" SC_CMD_END,
+			    name, log);
 	else
-		sc_exam_add(e, SC_FOUND_DAMAGE, "%s is damaged; run: sc-seal %s --scrub 0", name,
+		sc_exam_add(e, SC_FOUND_DAMAGE,
+			    "%s is damaged; run: " SC_CMD "sc-seal %s --scrub 0" SC_CMD_END, name,
 			    log);
 }
 

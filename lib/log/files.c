@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "base/advice.h"
 #include "base/file.h"
 #include "base/owner.h"
 #include "json/scan.h"
@@ -162,13 +163,16 @@ int sc_log_check_restore(const char *path, struct sc_err *err)
 	sc_err_set(err, SC_E_NOLOG, "cannot open", "its restore is not finished");
 	sc_err_on(err, "log", path);
 	if (*command)
-		sc_err_next(err, "run it again: %s", command);
+		sc_err_next(err, "run it again: " SC_CMD "%s" SC_CMD_END, command);
 	else if (*store)
-		sc_err_next(err, "wait for it, or run: sc-log replicate --once --store %s %s",
+		sc_err_next(err,
+			    "wait for it, or run: " SC_CMD
+			    "sc-log replicate --once --store %s %s" SC_CMD_END,
 			    store, SC_WORD(path));
 	else
-		sc_err_next(err, "run it again: sc-log restore %s --archive %s", SC_WORD(path),
-			    *url ? url : "URL");
+		sc_err_next(err,
+			    "run it again: " SC_CMD "sc-log restore %s --archive %s" SC_CMD_END,
+			    SC_WORD(path), *url ? url : "URL");
 	return SC_E_NOLOG;
 }
 
@@ -199,13 +203,13 @@ void sc_log_advise_create(const char *path, struct sc_err *err)
 			    "its capture has never started: read the errors of its service, or "
 			    "remove the directory if you no longer want that feed");
 	else if (is_empty_directory(path))
-		sc_err_next(
-			err,
-			"the directory has no logs yet; create one with: sc-log create %s/NAME; if "
-			"it is meant for archives, it belongs after --archive",
-			SC_WORD(path));
+		sc_err_next(err,
+			    "the directory has no logs yet; create one with: " SC_CMD
+			    "sc-log create %s/NAME" SC_CMD_END
+			    "; if it is meant for archives, it belongs after --archive",
+			    SC_WORD(path));
 	else
-		sc_err_next(err, "create it with: sc-log create %s", path);
+		sc_err_next(err, "create it with: " SC_CMD "sc-log create %s" SC_CMD_END, path);
 }
 
 int sc_log_open_folder(struct sc_log *log, struct sc_err *err)

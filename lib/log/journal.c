@@ -8,6 +8,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "base/advice.h"
 #include "base/file.h"
 #include "log/log_internal.h"
 
@@ -73,7 +74,9 @@ int sc_journal_list(const struct sc_log *log, struct sc_names *ret_names, uint64
 		sc_err_sys(err, code, errno, "cannot open");
 		sc_err_on(err, "directory", path);
 		if (code == SC_E_DATA)
-			sc_err_next(err, "restore it, or run: mkdir %s && sc-log reindex %s",
+			sc_err_next(err,
+				    "restore it, or run: " SC_CMD
+				    "mkdir %s && sc-log reindex %s" SC_CMD_END,
 				    SC_WORD(path), SC_WORD(log->path));
 		return sc_log_or_gone(log, code, err);
 	}

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/advice.h"
 #include "base/clock.h"
 #include "base/file.h"
 #include "log/directory.h"
@@ -429,7 +430,8 @@ int sc_log_check_retired(const struct sc_log *log, const char *tried, struct sc_
 		return 0;
 	sc_err_set(err, SC_E_REFUSED, tried, "it is retired");
 	sc_log_err(log, err);
-	sc_err_next(err, "to accept rows again, run: sc-log revive %s", SC_WORD(log->path));
+	sc_err_next(err, "to accept rows again, run: " SC_CMD "sc-log revive %s" SC_CMD_END,
+		    SC_WORD(log->path));
 	sc_err_field_str(err, "why", "retired");
 	sc_err_field_u64(err, "end_offset", log->settings.retired.end_offset);
 	return SC_E_REFUSED;

@@ -18,6 +18,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/advice.h"
 #include "base/file.h"
 #include "log/log_internal.h"
 #include "log/record.h"
@@ -72,7 +73,7 @@ static int refuse(struct scan *s, const char *kind, const char *path)
 	sc_err_on(s->err, kind, path);
 	sc_err_next(s->err,
 		    "restore the file; or give its lost rows up, except those that maintenance "
-		    "finds in the archive, and run: sc-log reindex %s",
+		    "finds in the archive, and run: " SC_CMD "sc-log reindex %s" SC_CMD_END,
 		    SC_WORD(s->log->path));
 	return sc_log_or_gone(s->log, SC_E_DATA, s->err);
 }

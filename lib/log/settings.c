@@ -12,6 +12,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include "base/advice.h"
 #include "base/clock.h"
 #include "base/file.h"
 #include "log/format/meta.h"
@@ -185,7 +186,8 @@ static void advise_outdated_copy(const struct sc_log *log, struct sc_err *err)
 {
 	sc_err_next(err,
 		    "restore its log.json from a backup; its copy may lack the latest change, but "
-		    "can be used with: cp %s/" SC_LOG_SETTINGS_COPY " %s/" SC_LOG_SETTINGS,
+		    "can be used with: " SC_CMD "cp %s/" SC_LOG_SETTINGS_COPY
+		    " %s/" SC_LOG_SETTINGS SC_CMD_END,
 		    SC_WORD(log->path), SC_WORD(log->path));
 }
 
@@ -194,7 +196,9 @@ bool sc_settings_advise_recovery(const struct sc_log *log, struct sc_err *err)
 	if (has_file(log, SC_LOG_SETTINGS) || !has_file(log, SC_LOG_SETTINGS_COPY))
 		return false;
 	if (has_file(log, COPY_MARK))
-		sc_err_next(err, "recreate it from its copy with: sc-seal %s --scrub 0",
+		sc_err_next(err,
+			    "recreate it from its copy with: " SC_CMD
+			    "sc-seal %s --scrub 0" SC_CMD_END,
 			    SC_WORD(log->path));
 	else
 		advise_outdated_copy(log, err);
@@ -499,7 +503,7 @@ int sc_settings_audit(const struct sc_log *log, struct sc_err *err)
 	pair_read(&p, log);
 	if (is_damaged(&p.file) || is_damaged(&p.copy)) {
 		rc = describe(is_damaged(&p.file) ? &p.file : &p.copy, "found damage in", err);
-		sc_err_next(err, "run: sc-seal %s", SC_WORD(log->path));
+		sc_err_next(err, "run: " SC_CMD "sc-seal %s" SC_CMD_END, SC_WORD(log->path));
 	}
 	pair_done(&p);
 	return rc;

@@ -1,6 +1,7 @@
 /* log/times.c: see log/times.h. */
 #include "log/times.h"
 
+#include "base/advice.h"
 #include "log/log_internal.h"
 
 #define TOLERANCE_US INT64_C(300000000)
@@ -60,9 +61,9 @@ int64_t sc_log_ahead_us(struct sc_log *log, struct sc_err *ret_warning)
 	sc_err_set(ret_warning, SC_E_CONFIG, "wrong clock for",
 		   "its latest time, %s, is in the future, and new rows get that time", text);
 	sc_log_err(log, ret_warning);
-	sc_err_next(
-		ret_warning,
-		"set the clock if it is wrong; otherwise run: sc-log migrate %s --fix-times%s%s",
-		SC_WORD(log->path), store ? " --store " : "", store ? store : "");
+	sc_err_next(ret_warning,
+		    "set the clock if it is wrong; otherwise run: " SC_CMD
+		    "sc-log migrate %s --fix-times%s%s" SC_CMD_END,
+		    SC_WORD(log->path), store ? " --store " : "", store ? store : "");
 	return latest_us - now_us;
 }

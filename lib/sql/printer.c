@@ -3,11 +3,11 @@
 
 #include <locale.h>
 #include <stdlib.h>
-#include <wchar.h>
 
 #include "base/sys.h"
 #include "base/utf8.h"
 #include "json/line.h"
+#include "text/width.h"
 
 #define TRIED "cannot print the result"
 #define BUFFER_BYTES (64U << 10)
@@ -228,26 +228,9 @@ static void put_csv_row(struct sc_printer *p, const struct sc_span *values)
 	end_line(p, start);
 }
 
-/* CELL is escaped, so it is valid UTF-8. */
-static size_t display_width(const struct sc_printer *p, struct sc_span cell)
-{
-	locale_t previous = uselocale(p->utf8);
-	size_t width = 0;
-
-	while (cell.len) {
-		size_t len = (size_t)abs(sc_utf8_char(cell.data, cell.len));
-		int columns = len == 1 ? 1 : wcwidth((wchar_t)sc_utf8_code_point(cell.data, len));
-
-		width += columns < 0 ? 1 : (size_t)columns;
-		cell = sc_span_skip(cell, len);
-	}
-	uselocale(previous);
-	return width;
-}
-
 static void widen(struct sc_printer *p, size_t column, struct sc_span cell)
 {
-	size_t width = display_width(p, cell);
+	size_t width = sc_width(p->utf8, cell);
 
 	if (width > WIDTH_MAX)
 		width = WIDTH_MAX;
@@ -270,7 +253,7 @@ static void add_table_row(struct sc_printer *p, const struct sc_span *values)
 
 static void put_cell(struct sc_printer *p, size_t column, struct sc_span cell)
 {
-	size_t width = display_width(p, cell);
+	size_t width = sc_width(p->utf8, cell);
 	int padding = width < p->state[column].width ? (int)(p->state[column].width - width) : 0;
 	bool right = p->columns[column].kind == SC_PRINT_NUMBER;
 

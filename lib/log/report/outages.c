@@ -6,6 +6,7 @@
 #include <sys/param.h>
 #include <xxhash.h>
 
+#include "base/advice.h"
 #include "base/file.h"
 #include "base/jsonw.h"
 #include "base/parse.h"
@@ -115,8 +116,8 @@ int sc_outages_check(const struct sc_log *log, struct sc_span text, struct sc_er
 			   number);
 		sc_err_on(err, "file", path);
 		sc_err_next(err,
-			    "repair it from the archive: sc-seal %s --scrub 0; if it remains, give "
-			    "it up: sed -i %zud %s",
+			    "repair it from the archive: " SC_CMD "sc-seal %s --scrub 0" SC_CMD_END
+			    "; if it remains, give it up: " SC_CMD "sed -i %zud %s" SC_CMD_END,
 			    SC_WORD(sc_log_path(log)), number, SC_WORD(path));
 		return SC_E_DATA;
 	}

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "base/advice.h"
 #include "base/file.h"
 #include "log/hole.h"
 #include "log/log_internal.h"
@@ -306,7 +307,8 @@ static int describe(const struct sc_log *log, const struct sc_damage *damage,
 		   tier == SC_RETAIN_LOCAL ? "a local file" : "an archived object", range->first,
 		   range->next - 1, count > 1 ? ", among others," : "");
 	sc_log_err(log, problem);
-	sc_err_next(problem, "repair it with: sc-seal %s --scrub 0", SC_WORD(sc_log_path(log)));
+	sc_err_next(problem, "repair it with: " SC_CMD "sc-seal %s --scrub 0" SC_CMD_END,
+		    SC_WORD(sc_log_path(log)));
 	sc_err_cause(problem, SC_CAUSE_DAMAGED);
 	sc_err_range(problem, range->first, range->next - 1);
 	return 1;
