@@ -95,13 +95,15 @@ struct result {
 
 static void measure(const struct check_opts *o, const char *path, struct result *r)
 {
-	const struct sc_health_options limits = { o->max_age_ms, o->max_unarchived_ms, .look = true,
-						  .without_levels = !o->levels,
-						  .may_give_up = o->levels };
+	struct sc_health_options limits = { o->max_age_ms, o->max_unarchived_ms, .look = true,
+					    .without_levels = !o->levels,
+					    .may_give_up = o->levels };
 	struct sc_health *h = &r->verdict.health;
 	struct sc_err ignored, *err = &r->verdict.failure;
 	int rc = await_writer(path, o->levels ? LEVELS_WAIT_S : PLAIN_WAIT_S, err);
 
+	if (display_is_terminal())
+		limits.wording = SC_WORDING_COMMAND_LAST;
 	if (rc == 0)
 		rc = sc_log_open(path, SC_LOG_READ, &r->log, err);
 	if (rc == 0)

@@ -242,6 +242,15 @@ static size_t measure(const struct display_table *table, size_t name_width_max, 
 	return total;
 }
 
+static void put_note(size_t indent, struct sc_span note)
+{
+	if (!note.len)
+		return;
+	putchar('\n');
+	pad(stdout, indent);
+	put_wrapped(stdout, indent, note);
+}
+
 static void put_row(const struct display_table *table, const size_t *widths, struct sc_span *cells)
 {
 	size_t cursor = 0, left = table->indent;
@@ -253,11 +262,13 @@ static void put_row(const struct display_table *table, const size_t *widths, str
 		const size_t start = column->kind == DISPLAY_NUMBER ? left + widths[i] - width
 								    : left;
 
+		if (column->kind == DISPLAY_NOTE) {
+			put_note(table->indent + GAP, cell);
+			break;
+		}
 		pad(stdout, start - cursor);
 		if (column->kind == DISPLAY_LEVEL)
 			put_level(stdout, cell);
-		else if (column->kind == DISPLAY_PROSE)
-			put_wrapped(stdout, start, cell);
 		else
 			put_text(stdout, cell);
 		cursor = start + width;

@@ -47,7 +47,7 @@ struct display_column {
 		DISPLAY_NAME, /* first; one that does not fit gets its own line */
 		DISPLAY_NUMBER,
 		DISPLAY_LEVEL,
-		DISPLAY_PROSE, /* last; it is wrapped */
+		DISPLAY_NOTE, /* last; unless it is empty, it is printed below its row */
 	} kind;
 };
 

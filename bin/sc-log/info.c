@@ -327,24 +327,23 @@ static const char *outage_name(const char *kind)
 
 static void add_outage(struct display_table *table, const struct sc_outage *o)
 {
-	char offset[DISPLAY_SIZE] = "", event[DISPLAY_SIZE + sizeof(o->reason)];
-	const char *const cells[DISPLAY_COLUMNS_MAX] = { TIME_TEXT(o->began_us),
-							 SC_DURATION(outage_ms(o)), offset, event };
+	char offset[DISPLAY_SIZE] = "", event[DISPLAY_SIZE];
+	const char *const cells[DISPLAY_COLUMNS_MAX] = {
+		TIME_TEXT(o->began_us), SC_DURATION(outage_ms(o)), offset, event, o->reason,
+	};
 
 	sc_u64_digits(offset, o->next_offset);
-	snprintf(event, sizeof(event), "%s%s%s%s", outage_name(o->kind),
-		 o->resumed ? " (resumed)" : "", o->reason[0] ? ": " : "", o->reason);
+	snprintf(event, sizeof(event), "%s%s", outage_name(o->kind),
+		 o->resumed ? " (resumed)" : "");
 	display_table_add(table, cells);
 }
 
 static void print_outages(struct sc_log *log)
 {
 	static const struct display_column columns[] = {
-		{ "BEGAN", DISPLAY_TEXT },
-		{ "LASTED", DISPLAY_NUMBER },
-		{ "NEXT ROW", DISPLAY_NUMBER },
-		{ "EVENT", DISPLAY_PROSE },
-		{ .title = NULL },
+		{ "BEGAN", DISPLAY_TEXT },      { "LASTED", DISPLAY_NUMBER },
+		{ "NEXT ROW", DISPLAY_NUMBER }, { "EVENT", DISPLAY_TEXT },
+		{ "", DISPLAY_NOTE },           { .title = NULL },
 	};
 	struct display_table table = { .columns = columns, .indent = 2 };
 	struct sc_bytes text = read_outages(log);
@@ -398,10 +397,10 @@ static void print_consumer(void *unused, const struct sc_health_consumer *c)
 /* What sc-log check --levels finds. */
 static void read_health(struct sc_log *log, bool listed, struct verdict *v)
 {
-	const struct sc_health_options options = { -1, -1, .look = true, .may_give_up = true,
-						   .lists_events = display_is_terminal() &&
-								   !listed };
+	struct sc_health_options options = { -1, -1, .look = true, .may_give_up = true };
 
+	if (display_is_terminal())
+		options.wording = listed ? SC_WORDING_COMMAND_LAST : SC_WORDING_WITHIN_INFO;
 	v->failed = sc_health_read(log, &options, &v->health, &v->failure) < 0;
 	if (v->health.archive_hangs && !display_is_terminal())
 		sc_say(SC_WARNING, "the archive of log '%s' does not respond; check its mount",

@@ -16,7 +16,7 @@ static const struct display_column log_columns[] = {
 
 static const struct display_column archive_columns[] = {
 	{ "ARCHIVE", DISPLAY_NAME },    { "ROWS", DISPLAY_NUMBER }, { "SIZE", DISPLAY_NUMBER },
-	{ "LAST ROW", DISPLAY_NUMBER }, { "OWNER", DISPLAY_PROSE }, { .title = NULL },
+	{ "LAST ROW", DISPLAY_NUMBER }, { "OWNER", DISPLAY_TEXT },  { .title = NULL },
 };
 
 static const char *status_word(int status)

@@ -149,11 +149,14 @@ static void add_gap(struct sc_exam *e)
 	snprintf(event, sizeof(event),
 		 "the capture missed messages %s ago (%" PRIu64 " times so far)",
 		 SC_DURATION(sc_exam_ms_since((int64_t)c->gap_us)), c->gaps);
-	if (e->o->lists_events)
+	if (e->o->wording == SC_WORDING_WITHIN_INFO)
 		sc_exam_add(e, SC_FOUND_GAP, "%s", event);
-	else
+	else if (e->o->wording == SC_WORDING_COMMAND_LAST)
 		sc_exam_add(e, SC_FOUND_GAP,
-			    "%s; " SC_CMD "sc-log info %s" SC_CMD_END " lists the outages", event,
+			    "%s; for the times, run: " SC_CMD "sc-log info %s" SC_CMD_END, event,
+			    SC_WORD(e->path));
+	else
+		sc_exam_add(e, SC_FOUND_GAP, "%s; sc-log info %s lists the outages", event,
 			    SC_WORD(e->path));
 }
 

@@ -82,7 +82,8 @@ static int examine_archive(struct sc_exam *e, struct sc_err *err)
 			    sc_archive_problem(&h->archive));
 	else if (h->archive.problem == SC_CAUSE_LOST)
 		sc_exam_add(e, SC_FOUND_LOST, "%s%s" LOSS_REMEDY, sc_archive_problem(&h->archive),
-			    e->o->lists_events ? "" : ", which sc-log info lists",
+			    e->o->wording == SC_WORDING_WITHIN_INFO ? ""
+								    : ", which sc-log info lists",
 			    SC_WORD(e->path));
 	else if (h->archive.problem)
 		sc_exam_add(e, kind_of(h->archive.problem), "%s, see the errors of sc-seal",

@@ -45,6 +45,13 @@ const char *sc_problem_word(enum sc_problem problem);
 enum sc_health_level { SC_HEALTH_OK, SC_HEALTH_WARNING, SC_HEALTH_CRITICAL };
 const char *sc_health_level_word(enum sc_health_level level); /* "ok", "warning" or "critical" */
 
+/* How a problem refers to the outages and losses that sc-log info lists. */
+enum sc_health_wording {
+	SC_WORDING_RELEASED,
+	SC_WORDING_COMMAND_LAST,
+	SC_WORDING_WITHIN_INFO, /* it does not: the reader has that list */
+};
+
 struct sc_health_options {
 	int64_t max_age_ms, max_unarchived_ms; /* -1: no limit */
 	bool look; /* also examine the files, and an archive in a directory, which may take long */
@@ -52,7 +59,7 @@ struct sc_health_options {
 	bool without_levels;     /* omit what must not fail a check without --levels */
 	/* Stop waiting for an archive that hangs. Only for the main thread of a short-lived program. */
 	bool may_give_up;
-	bool lists_events; /* the caller shows the outages and losses, so no problem refers to sc-log info */
+	enum sc_health_wording wording;
 };
 
 struct sc_health {

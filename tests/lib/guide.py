@@ -28,8 +28,12 @@ VARYING = {
     "TIME": r"\b20(2[5-9]|[3-9]\d)-\d\d-\d\d[T ][\d:.]+(Z|\+00)?",
     "MICROSECONDS": r"\b(17[4-9]|1[89]\d|2\d\d)\d{13}\b",
     "ID": r"\b[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}\b",
-    "DURATION": r"\b(\d[\d.]*(ms|s|m))+\b",
+    " SIZE": r"(?<=\S) +(\d[\d.]* (B|KiB|MiB)|SIZE)\b",  # with its padding, which also varies in a table's heading
+    "DURATION": r"(\b  +)?\b(\d[\d.]*(ms|s|m))+\b",
 }
+# These print another layout at a terminal, which is where readers run them.
+UNPIPED_REPORT = re.compile(r"^(?=sc-log (info|check) [^|>\\\n]*($|\|\|))", re.M)
+ON_TERMINAL = shlex.join(["env", "NO_COLOR=1", sys.executable, str(Path(__file__).with_name("terminal.py")), "80"])
 
 
 def blocks(page, headings=()):
@@ -74,7 +78,7 @@ def difference(page, step, output):
 def execute(shell, step, path):
     """Returns whether the step succeeded as shown, and its output."""
     script, output = path.with_suffix(".sh"), path.with_suffix(".out")
-    script.write_text(step.commands, encoding="utf-8")
+    script.write_text(UNPIPED_REPORT.sub(ON_TERMINAL + " ", step.commands), encoding="utf-8")
     print(f". {shlex.quote(str(script))} </dev/null >>{shlex.quote(str(output))} 2>&1; echo", file=shell.stdin, flush=True)
     if not shell.stdout.readline():
         return False, f"{output.read_text()}(status {shell.wait()})\n"

@@ -4,14 +4,17 @@
 
 #include "archive/compare/compare_internal.h"
 #include "archive/archive_url.h"
+#include "base/advice.h"
 #include "base/plural.h"
 #include "log/hole.h"
 #include "log/times.h"
 
 #define TRIED "cannot use the archive of"
-#define MOVE_ON "to continue this log elsewhere, run: sc-seal %s --archive NEW %s"
-#define CATCH_UP "sc-log replicate --once --store %s %s"
-#define START_OVER "if that is lost, run: sc-seal %s --archive NEW --new-archive"
+#define MOVE_ON \
+	"to continue this log elsewhere, run: " SC_CMD "sc-seal %s --archive NEW %s" SC_CMD_END
+#define CATCH_UP SC_CMD "sc-log replicate --once --store %s %s" SC_CMD_END
+#define START_OVER \
+	"if that is lost, run: " SC_CMD "sc-seal %s --archive NEW --new-archive" SC_CMD_END
 #define USE_RECORDED "use the recorded archive; otherwise"
 #define ASK_OWNER \
 	"use the complete archive, or run sc-seal with --archive on the archive's owner; " \
@@ -74,11 +77,11 @@ void sc_holdings_warn_if_unmatched(const struct sc_archive *archive)
 	sc_err_set(&warning, SC_E_PARTIAL, "cannot verify the history of",
 		   "no common row can be compared with '%s'", archive->url);
 	sc_log_err(archive->log, &warning);
-	sc_err_next(
-		&warning,
-		"if the log had other rows at those offsets, this joins two histories; "
-		"to continue without the archive's, run: sc-seal %s --archive NEW --new-archive",
-		SC_WORD(sc_log_path(archive->log)));
+	sc_err_next(&warning,
+		    "if the log had other rows at those offsets, this joins two histories; to "
+		    "continue without the archive's, run: " SC_CMD
+		    "sc-seal %s --archive NEW --new-archive" SC_CMD_END,
+		    SC_WORD(sc_log_path(archive->log)));
 	archive->warn(&warning);
 }
 
@@ -108,13 +111,14 @@ static void advise_takeover(const struct sc_archive *archive, const char *lead, 
 
 	if (may_have_other_history(archive) && lacks_common_row(archive))
 		sc_err_next(err,
-			    "%s, since no common row can be compared, "
-			    "use sc-seal %s --archive NEW --new-archive; "
-			    "only if you know that both have the same history, "
-			    "run: sc-seal %s --archive %s %s",
+			    "%s, since no common row can be compared, use " SC_CMD
+			    "sc-seal %s --archive NEW --new-archive" SC_CMD_END
+			    "; only if you know that both have the same history, run: " SC_CMD
+			    "sc-seal %s --archive %s %s" SC_CMD_END,
 			    lead, path, path, url, options);
 	else
-		sc_err_next(err, "%s, run: sc-seal %s --archive %s %s", lead, path, url, options);
+		sc_err_next(err, "%s, run: " SC_CMD "sc-seal %s --archive %s %s" SC_CMD_END, lead,
+			    path, url, options);
 }
 
 void sc_holdings_advise_other_owner(const struct sc_archive *archive, struct sc_err *err)
@@ -125,7 +129,8 @@ void sc_holdings_advise_other_owner(const struct sc_archive *archive, struct sc_
 	else if (archive->record.backup_next && !archive->record.epoch)
 		sc_err_next(err,
 			    "this is a backup, so leave the archive to the original; if that is "
-			    "lost, run: sc-log restore %1$s --backup %1$s --archive %2$s",
+			    "lost, run: " SC_CMD
+			    "sc-log restore %1$s --backup %1$s --archive %2$s" SC_CMD_END,
 			    SC_WORD(sc_log_path(archive->log)), sc_store_url(archive->store));
 	else if (archive->record.epoch)
 		advise_takeover(archive, "use the log on that host" IF_GONE, "--take-over", err);
@@ -137,7 +142,9 @@ int sc_holdings_refuse_renamed(const struct sc_archive *archive, struct sc_err *
 {
 	sc_err_set(err, SC_E_DATA, TRIED, "its recorded archive '%s' has a different name",
 		   archive->record.url);
-	sc_err_next(err, "rename it back, or run: sc-seal %s --archive %s --move-archive",
+	sc_err_next(err,
+		    "rename it back, or run: " SC_CMD
+		    "sc-seal %s --archive %s --move-archive" SC_CMD_END,
 		    SC_WORD(sc_log_path(archive->log)),
 		    archive->relocated ? sc_store_url(archive->store)
 				       : SC_RECORD_DIRECTORY(&archive->record));
@@ -157,9 +164,10 @@ int sc_holdings_check_present(const struct sc_archive *archive, struct sc_err *e
 			   "its history is in '%s', and '%s' holds no archive", record->url,
 			   archive->url);
 		sc_err_next(err,
-			    "check --archive; to copy the history there, run: sc-seal %1$s "
-			    "--archive %2$s --move-archive; to start without it, run: sc-seal %1$s "
-			    "--archive %2$s --new-archive",
+			    "check --archive; to copy the history there, run: " SC_CMD
+			    "sc-seal %1$s --archive %2$s --move-archive" SC_CMD_END
+			    "; to start without it, run: " SC_CMD
+			    "sc-seal %1$s --archive %2$s --new-archive" SC_CMD_END,
 			    SC_WORD(sc_log_path(archive->log)), sc_store_url(archive->store));
 	} else if (archive->count || archive->ships.count) {
 		sc_err_set(err, SC_E_NOLOG, TRIED, "'%s' has lost its epoch.json", archive->url);
@@ -167,8 +175,8 @@ int sc_holdings_check_present(const struct sc_archive *archive, struct sc_err *e
 	} else {
 		sc_err_set(err, SC_E_NOLOG, TRIED, "'%s' is missing or empty", archive->url);
 		sc_err_next(err,
-			    "mount its disk, or check its location; if it is lost, run: sc-seal %s "
-			    "--archive %s --new-archive",
+			    "mount its disk, or check its location; if it is lost, run: " SC_CMD
+			    "sc-seal %s --archive %s --new-archive" SC_CMD_END,
 			    SC_WORD(sc_log_path(archive->log)), sc_store_url(archive->store));
 	}
 	return sc_holdings_refuse(archive, SC_E_NOLOG, SC_CAUSE_ARCHIVE_MISSING, err);
@@ -284,14 +292,13 @@ static void advise_fork(const struct sc_archive *archive, const struct sc_fork *
 	else if (store)
 		sc_err_next(err, MOVE_ON, path, way_to_leave(archive));
 	else
-		sc_err_next(
-			err,
-			"to continue the archive%s, stop the writers and run: sc-log restore %s "
-			"--backup %s%s%s%s; " MOVE_ON,
-			has_hole ? " without the rows that are missing there" : "", path, path,
-			is_recorded ? "" : " --archive ",
-			is_recorded ? "" : sc_store_url(archive->store),
-			has_hole ? " --partial" : "", path, way_to_leave(archive));
+		sc_err_next(err,
+			    "to continue the archive%s, stop the writers and run: " SC_CMD
+			    "sc-log restore %s --backup %s%s%s%s" SC_CMD_END "; " MOVE_ON,
+			    has_hole ? " without the rows that are missing there" : "", path, path,
+			    is_recorded ? "" : " --archive ",
+			    is_recorded ? "" : sc_store_url(archive->store),
+			    has_hole ? " --partial" : "", path, way_to_leave(archive));
 }
 
 int sc_holdings_refuse_fork(const struct sc_archive *archive, const struct sc_fork *fork,
@@ -400,11 +407,13 @@ static void advise_incomplete(const struct sc_archive *archive, struct sc_err *e
 	char directory[SC_ARCHIVE_URL_SIZE];
 
 	if (is_copy && archive->record.url[0]) /* with --archive, it would ask to own it */
-		sc_err_next(err, "%s, run: sc-seal %s --accept-loss", lead,
+		sc_err_next(err, "%s, run: " SC_CMD "sc-seal %s --accept-loss" SC_CMD_END, lead,
 			    SC_WORD(sc_log_path(archive->log)));
 	else if (is_copy || !strcmp(archive->epoch.owner, archive->record.owner))
-		sc_err_next(err, "%s, run: sc-seal %s --archive %s --accept-loss", lead,
-			    SC_WORD(sc_log_path(archive->log)), location_of(archive, directory));
+		sc_err_next(err,
+			    "%s, run: " SC_CMD "sc-seal %s --archive %s --accept-loss" SC_CMD_END,
+			    lead, SC_WORD(sc_log_path(archive->log)),
+			    location_of(archive, directory));
 	else if (sc_archive_observes(archive))
 		advise_takeover(archive, ASK_OWNER, "--accept-loss --take-over", err);
 	else
