@@ -92,7 +92,7 @@ same_cost() {
 		esac
 		run -65 sc-seal t -A "$archive" "${options[@]}"
 		run -65 sc-seal t -A "$archive"
-		[[ $output == *'offsets 199933 to 199933'* ]]
+		[[ $output == *'object with offset 199933 is missing'* ]]
 		touch "$(object t 199933)"
 		sc-seal t -A "$archive"
 	done

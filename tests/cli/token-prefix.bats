@@ -80,6 +80,11 @@ sub() {
 	done
 }
 
+has_timelines() { # USER EXPECTED
+	as "$1" 200 GET '/stats?timelines=%61.1,secret,a.absent'
+	[[ $(jq -c '.timelines | map(. != null)' body) == "$2" ]]
+}
+
 @test "sc-serve: every route" {
 	make_logs a.1 b.1 secret a.broken secret-broken
 	for log in a.broken secret-broken; do
@@ -132,6 +137,8 @@ sub() {
 		as root 200 GET "$path"
 		[[ $(jq -c '[(.streams | length), .unavailable]' body) == '[3,2]' ]]
 	done
+	wait_for has_timelines root '[true,true,false]'
+	has_timelines ann '[true,false,false]'
 	run ! sub ann a.absent
 	[[ $output == *a.1*b.1* && $output != *secret* ]]
 }

@@ -90,9 +90,13 @@ int sc_archive_check(struct sc_archiver *archiver, uint64_t from, uint64_t end, 
 static int refuse_lost(const struct sc_archive *archive, uint64_t first, uint64_t last, bool more,
 		       struct sc_err *err)
 {
+	const bool is_one = first == last && !more;
+
 	sc_err_set(err, SC_E_DATA, "rows are lost from",
-		   "the objects with %s%s are missing, and the log no longer has these rows",
-		   SC_NUMBERED("offset", first, last), more ? " and later ones" : "");
+		   "the %s with %s%s %s missing, and the log no longer has %s",
+		   is_one ? "object" : "objects", SC_NUMBERED("offset", first, last),
+		   more ? " and later ones" : "", is_one ? "is" : "are",
+		   is_one ? "this row" : "these rows");
 	sc_err_on(err, "archive", archive->url);
 	if (sc_archive_observes(archive))
 		sc_err_next(err,
@@ -225,8 +229,9 @@ static int audit_joins(struct sc_archive *archive, struct sc_err *err)
 		return 0;
 	if (gap.first < sc_settings_of(archive->log)->floor.offset)
 		return refuse_lost(archive, gap.first, gap.next - 1, false, err);
-	sc_err_set(err, SC_E_DATA, "cannot read", "the objects with %s are missing",
-		   SC_NUMBERED("offset", gap.first, gap.next - 1));
+	sc_err_set(err, SC_E_DATA, "cannot read", "the %s missing",
+		   sc_plural_range("object with offset", "objects with offsets", gap.first,
+				   gap.next - 1, true, SC_PLURAL_BUFFER));
 	sc_err_on(err, "archive", archive->url);
 	sc_err_next(err, "repair it with: sc-seal %s --scrub 0",
 		    SC_WORD(sc_log_path(archive->log)));

@@ -37,11 +37,14 @@ static int refuse_unarchived(const struct sc_archive *archive, uint64_t first, u
 	}
 	if (i < archive->count)
 		end = MIN(end, archive->items[i].first);
-	sc_err_set(err, SC_E_REFUSED, "cannot trim", "%s %s %s its archive '%s'",
-		   SC_NUMBERED("row", first, end - 1),
-		   first == end - 1 ? (is_uncompared ? "has" : "is")
-				    : (is_uncompared ? "have" : "are"),
-		   is_uncompared ? "not been compared with" : "not in", archive->url);
+	if (is_uncompared)
+		sc_err_set(err, SC_E_REFUSED, "cannot trim",
+			   "%s %s not been compared with its archive '%s'",
+			   SC_NUMBERED("row", first, end - 1), first == end - 1 ? "has" : "have",
+			   archive->url);
+	else
+		sc_err_set(err, SC_E_REFUSED, "cannot trim", "%s not in its archive '%s'",
+			   SC_NUMBERED_ARE("row", first, end - 1), archive->url);
 	sc_log_err(archive->log, err);
 	if (was_given_up(archive->log, first))
 		sc_err_next(err, "they were given up as lost; to delete what is left of them, add "
