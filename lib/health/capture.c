@@ -147,8 +147,9 @@ static void add_gap(struct sc_exam *e)
 	char event[128];
 
 	snprintf(event, sizeof(event),
-		 "the capture missed messages %s ago (%" PRIu64 " times so far)",
-		 SC_DURATION(sc_exam_ms_since((int64_t)c->gap_us)), c->gaps);
+		 "the capture missed messages %s ago (%" PRIu64 " time%s so far)",
+		 SC_DURATION(sc_exam_ms_since((int64_t)c->gap_us)), c->gaps,
+		 c->gaps == 1 ? "" : "s");
 	if (e->o->wording == SC_WORDING_WITHIN_INFO)
 		sc_exam_add(e, SC_FOUND_GAP, "%s", event);
 	else if (e->o->wording == SC_WORDING_COMMAND_LAST)

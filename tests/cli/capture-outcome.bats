@@ -205,7 +205,7 @@ check_in() { # SECONDS [OPTION...]
 	sc-capture "$url/moved?c={cursor}" "$@" -n 1
 	saw asked /a /b '/b?c=902' '/a?c=5' '/moved?c=6'
 	run -2 sc-log check t
-	[[ $output == *'missed messages'*'(1 times'* ]]
+	[[ $output == *'missed messages'*'(1 time so far'* ]]
 }
 
 @test "a capture keeps the cursor when it overlaps one with another token or password" {

@@ -251,6 +251,7 @@ int sc_audit_apply(struct sc_host *host, struct sc_health *health, struct sc_err
 			return sc_err_nomem(err, "cannot list the problems");
 		free(health->problems[kind]);
 		health->problems[kind] = copy;
+		health->commands[kind] = audit->full.commands[kind];
 		health->levels[kind] = audit->full.levels[kind];
 		health->needs_levels[kind] = audit->full.needs_levels[kind];
 	}

@@ -87,6 +87,30 @@ static void put_error(struct sc_jsonw *w, const char *key, const struct sc_err *
 	sc_jsonw_str(w, key, line);
 }
 
+/* For each element of "problems", the commands in its reason. */
+static void put_commands(struct sc_jsonw *w, const struct sc_health *health)
+{
+	sc_jsonw_array(w, "commands");
+	for (int kind = 0; kind < SC_PROBLEM_COUNT; kind++) {
+		const uint16_t *from_end = health->commands[kind].from_end;
+		const char *reason = health->problems[kind];
+
+		if (!reason)
+			continue;
+		sc_jsonw_array(w, NULL);
+		for (size_t i = 0; i + 1 < health->commands[kind].edges; i += 2) {
+			const size_t len = strlen(reason);
+
+			if (from_end[i] <= len)
+				sc_jsonw_span(w, NULL,
+					      sc_span(reason + len - from_end[i],
+						      (size_t)(from_end[i] - from_end[i + 1])));
+		}
+		sc_jsonw_end(w);
+	}
+	sc_jsonw_end(w);
+}
+
 /* The members that the overview and the detail share. */
 static void put_summary(struct sc_jsonw *w, const struct sc_host *host)
 {
@@ -105,6 +129,7 @@ static void put_summary(struct sc_jsonw *w, const struct sc_host *host)
 	sc_jsonw_u64(w, "lag_rows", activity.lag_rows);
 	sc_consumers_stats(host, w);
 	sc_survey_problems(host, w);
+	put_commands(w, &storage->health);
 	sc_health_put_standby(&storage->health, w);
 	if (storage->health.retired)
 		sc_jsonw_bool(w, "retired", true);
