@@ -1,7 +1,7 @@
 /* health/data.c: whether rows are damaged or lost, in the log or in its archive. */
-#include <inttypes.h>
 #include <sys/param.h>
 
+#include "base/plural.h"
 #include "health/exam_internal.h"
 #include "log/reader.h"
 #include "log/report/losses.h"
@@ -34,10 +34,11 @@ static void add_lost_rows(struct sc_exam *e, const struct sc_err *fault)
 	const char *problem = sc_archive_problem(&e->h->archive);
 
 	if (!sc_log_store(e->log))
-		sc_exam_add(e, SC_FOUND_LOST, "%s at offsets %" PRIu64 " to %" PRIu64 LOSS_REMEDY,
-			    problem, fault->first, fault->last, SC_WORD(e->path));
-	else if (sc_exam_add(e, SC_FOUND_LOST, "%s at offsets %" PRIu64 " to %" PRIu64 "; %s",
-			     problem, fault->first, fault->last, sc_err_advice(fault)))
+		sc_exam_add(e, SC_FOUND_LOST, "%s at %s" LOSS_REMEDY, problem,
+			    SC_NUMBERED("offset", fault->first, fault->last), SC_WORD(e->path));
+	else if (sc_exam_add(e, SC_FOUND_LOST, "%s at %s; %s", problem,
+			     SC_NUMBERED("offset", fault->first, fault->last),
+			     sc_err_advice(fault)))
 		e->h->commands[SC_PROBLEM_LOST] = sc_err_commands(fault);
 }
 
@@ -101,11 +102,11 @@ static void examine_unexplained_holes(struct sc_exam *e)
 
 	e->short_of_memory |= rc == SC_E_NOMEM;
 	if (rc == 0 && holes->count)
-		sc_exam_add(e, SC_FOUND_UNEXPLAINED_HOLE,
-			    "the archive lacks the rows at offsets %" PRIu64 " to %" PRIu64
-			    "%s, and no record says why" LOSS_REMEDY,
-			    holes->items[0].first, holes->items[0].next - 1,
-			    holes->count > 1 ? ", among others" : "", SC_WORD(e->path));
+		sc_exam_add(
+			e, SC_FOUND_UNEXPLAINED_HOLE,
+			"the archive lacks the rows at %s%s, and no record says why" LOSS_REMEDY,
+			SC_NUMBERED("offset", holes->items[0].first, holes->items[0].next - 1),
+			holes->count > 1 ? ", among others" : "", SC_WORD(e->path));
 	sc_losses_done(&losses);
 }
 

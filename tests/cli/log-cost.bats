@@ -71,7 +71,7 @@ measure() {
 	for index in kept rebuilt; do
 		[[ $index == kept ]] || rm t/index.mdb t/damage.json
 		run ! sc-log check t
-		[[ $output == *'offsets 7 to 7 '* ]]
+		[[ $output == *'offset 7 '* ]]
 		run -65 sc-seal t --scrub none
 	done
 	mv saved "$(segment 7)"
@@ -82,10 +82,10 @@ measure() {
 	[[ ! -e $(segment 8 9) ]]
 	truncate -s 10 "$(segment 5)" "$(segment 4000)"
 	run ! sc-log check t
-	[[ $output == *'offsets 4000 to 4000 '* ]]
+	[[ $output == *'offset 4000 '* ]]
 	run -65 sc-seal t --scrub 0.001s
 	run ! sc-log check t
-	[[ $output == *'offsets 5 to 5,'* ]]
+	[[ $output == *'offset 5,'* ]]
 }
 
 @test "retention does not act on a corrupt entry in the index of a large log" {
@@ -141,5 +141,5 @@ directory_has_settled() { (($(stat -c %Z t/sealed) + 2 <= EPOCHSECONDS)); }
 	kill -CONT "$(awk '{ print $1; exit }' calls)"
 	wait_for grep -q exited calls
 	run -2 sc-log check t
-	[[ $output == *'offsets 7 to 7 '* ]]
+	[[ $output == *'offset 7 '* ]]
 }

@@ -12,7 +12,7 @@ from state import Log, Row, World, spans
 
 def named_rows(log: Log, text: str, prefix: str = "") -> set[Row]:
     ranges = re.findall(prefix + r"offsets (\d+) to (\d+)", text)
-    ranges += [(only, only) for only in re.findall(prefix + r"(?<!from )(?<!before )offset (\d+)\b(?! on)", text)]
+    ranges += [(only, only) for only in re.findall(prefix + r"(?:(?<=with )|(?<=at )|(?<=lacks ))offset (\d+)", text)]
     return {row for row in log.history for first, last in ranges if int(first) <= row.offset <= int(last)}
 
 

@@ -2,12 +2,12 @@
 #include "log/seal/damage.h"
 
 #include <errno.h>
-#include <inttypes.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
 #include "base/advice.h"
 #include "base/file.h"
+#include "base/plural.h"
 #include "log/hole.h"
 #include "log/log_internal.h"
 #include "log/stored.h"
@@ -302,10 +302,10 @@ static int describe(const struct sc_log *log, const struct sc_damage *damage,
 
 	if (!count)
 		return 0;
-	sc_err_set(problem, SC_E_DATA, "damage in",
-		   "%s with offsets %" PRIu64 " to %" PRIu64 "%s is damaged or missing",
-		   tier == SC_RETAIN_LOCAL ? "a local file" : "an archived object", range->first,
-		   range->next - 1, count > 1 ? ", among others," : "");
+	sc_err_set(problem, SC_E_DATA, "damage in", "%s with %s%s is damaged or missing",
+		   tier == SC_RETAIN_LOCAL ? "a local file" : "an archived object",
+		   SC_NUMBERED("offset", range->first, range->next - 1),
+		   count > 1 ? ", among others," : "");
 	sc_log_err(log, problem);
 	sc_err_next(problem, "repair it with: " SC_CMD "sc-seal %s --scrub 0" SC_CMD_END,
 		    SC_WORD(sc_log_path(log)));
