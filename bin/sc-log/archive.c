@@ -158,7 +158,8 @@ static void print_text(const struct description *d)
 {
 	const struct sc_archive_state *s = &d->state;
 
-	printf("archive      %s\nstream id    %s\n", s->url, s->stream_id);
+	display_unwrapped("archive", sc_span_str(s->url));
+	display_field("stream id", "%s", s->stream_id);
 	if (d->knows_rows)
 		display_field("rows", "%s", COUNT_TEXT(d->rows));
 	if (display_is_terminal())
@@ -178,7 +179,7 @@ static void print_text(const struct description *d)
 		putchar('\n');
 	}
 	if (d->schema.len)
-		printf("schema       %.*s\n", (int)d->schema.len, d->schema.data);
+		display_unwrapped("schema", sc_span(d->schema.data, d->schema.len));
 }
 
 static void print_summary(const char *place, const struct description *d)

@@ -184,6 +184,10 @@ static void describe(const struct check_opts *o, const struct sc_health *h,
 
 void print_inline(FILE *out, const char *text, char special)
 {
+	if (display_is_terminal()) {
+		display_text(out, text);
+		return;
+	}
 	for (; *text; text++)
 		putc((unsigned char)*text < ' ' || *text == special ? '?' : *text, out);
 }

@@ -169,6 +169,21 @@ void display_field(const char *label, const char *format, ...)
 	putchar('\n');
 }
 
+void display_unwrapped(const char *label, struct sc_span value)
+{
+	printf("%-*s", LABEL_WIDTH, label);
+	if (display_is_terminal())
+		put_text(stdout, value);
+	else
+		fwrite(value.data, 1, value.len, stdout);
+	putchar('\n');
+}
+
+void display_text(FILE *out, const char *text)
+{
+	put_text(out, sc_span_str(text));
+}
+
 void display_health(const char *level)
 {
 	printf("%-*s", LABEL_WIDTH, "health");

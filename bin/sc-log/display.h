@@ -32,8 +32,11 @@ const char *display_time(int64_t wall_us, char ret_text[DISPLAY_SIZE]);
 #define TIME_TEXT(wall_us) display_time(wall_us, (char[DISPLAY_SIZE]){ 0 })
 
 __attribute__((format(printf, 2, 3))) void display_field(const char *label, const char *format, ...);
+/* The same for a value of any length that must not be wrapped. */
+void display_unwrapped(const char *label, struct sc_span value);
 
 /* The rest is for terminals only. A LEVEL is a status of check, in the word of its JSON. */
+void display_text(FILE *out, const char *text); /* without its control characters */
 void display_health(const char *level);
 void display_heading(FILE *out, const char *text);
 /* Each command gets its own line, which is never wrapped, so that it can be pasted. */

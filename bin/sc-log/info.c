@@ -34,10 +34,17 @@ static int put_source(void *w, struct sc_span name, uint64_t offset)
 	return 0;
 }
 
+/* Each ends with a NUL, since a name can contain a newline. */
 static int add_source_line(void *out, struct sc_span name, uint64_t offset)
 {
-	return sc_bytes_putf(out, "source       %.*s at %llu\n", (int)name.len, name.data,
-			     (unsigned long long)offset);
+	return sc_bytes_putf(out, "%.*s at %llu%c", (int)name.len, name.data,
+			     (unsigned long long)offset, '\0');
+}
+
+static void print_sources(struct sc_span lines)
+{
+	while (lines.len)
+		display_unwrapped("source", sc_span_split(&lines, '\0'));
 }
 
 static bool read_table(const struct sc_log *log, struct sc_tables_record *record)
@@ -81,7 +88,7 @@ static void print_table(const struct sc_log *log)
 				      tables[i]->files == 1 ? "" : "s",
 				      BYTES_TEXT(tables[i]->bytes));
 	if (record.settings.sort_by[0])
-		printf("             sorted by %s\n", record.settings.sort_by);
+		display_field("", "sorted by %s", record.settings.sort_by);
 	if (record.settings.infer)
 		printf("             with inferred columns\n");
 	if (!record.settings.times)
@@ -107,7 +114,8 @@ static void print_replica(const struct sc_log *log)
 
 	if (status.synced_us)
 		display_time(status.synced_us, synced);
-	printf("replica of   %s\n             %s, in sync at %s\n", sc_log_store(log),
+	display_unwrapped("replica of", sc_span_str(sc_log_store(log)));
+	printf("             %s, in sync at %s\n",
 	       sc_replica_is_stale(&status)       ? "stale"
 	       : sc_replica_seems_leader(&status) ? "leader"
 						  : "follower",
@@ -528,9 +536,7 @@ static void print_text(struct sc_log *log, const struct sc_log_state *s,
 		      display_is_terminal() ? BYTES_TEXT(sc_log_message_max(log))
 					    : COUNT_TEXT(sc_log_message_max(log)));
 	if (sc_log_schema(log)) {
-		struct sc_span text = sc_schema_text(sc_log_schema(log));
-
-		printf("schema       %.*s\n", (int)text.len, text.data);
+		display_unwrapped("schema", sc_schema_text(sc_log_schema(log)));
 		if (sc_log_schema_version(log) > 1)
 			printf("             number %llu, in force since offset %llu\n",
 			       (unsigned long long)sc_log_schema_version(log),
@@ -589,8 +595,9 @@ static int describe_log(const char *path, bool json, struct overview *list, stru
 		print_summary(log, &state, &archive);
 	} else if (rc == 0 && !json) {
 		print_text(log, &state, &usage, &archive);
+		print_sources(sc_bytes_span(&text));
 	}
-	if (rc == 0 && text.len)
+	if (rc == 0 && json)
 		fwrite(text.data, 1, text.len, stdout);
 	if (rc == 0 && !list && display_is_terminal())
 		verdict_print(&archive.verdict);

@@ -91,7 +91,7 @@ static int check_schema(const struct sc_log *log, const struct sc_appender_optio
 		return sc_err_next(err,
 				   "omit --schema to use the log's schema, or append to a new log");
 	return sc_err_next(err, "omit --schema, or run: sc-log migrate %s --schema %s",
-			   sc_log_path(log), o->schema);
+			   SC_WORD(sc_log_path(log)), SC_WORD(o->schema));
 }
 
 static int check_settings(const struct sc_log *log, const struct sc_appender_options *o,

@@ -28,7 +28,7 @@ static void locate_syntax_error(struct sc_textfile *file, struct sc_err *err)
 		 sc_textfile_line_at(file, syntax.first));
 	if (sc_textfile_line(file, &first) && sc_json_scan(first, &value, NULL) == 0)
 		sc_err_next(err, "if these are rows, infer a schema with: sc-log schema %s",
-			    file->path);
+			    SC_WORD(file->path));
 	else if (sc_span_starts(sc_bytes_span(&file->text), SC_SPAN("{'")))
 		sc_err_next(err, "if this is a Python dict, write it with json.dumps");
 	else if (syntax.first < file->text.len && strchr("/#`}]", file->text.data[syntax.first]))

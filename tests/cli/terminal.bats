@@ -143,6 +143,31 @@ age='[0-9hms]+'
 	[[ $(sc-log check d/ok) == 'OK: d/ok: last row is '*' old | age='*s ]]
 }
 
+@test "sources, schemas and archives cannot control a terminal, and a pipe gets their bytes" {
+	local csi=$'\xc2\x9b' source=$'a\e[5m\nb' place
+
+	echo '{"type":"object","properties":{"k'"$csi"'":{"type":"integer"}}}' >schema
+	echo '[7,{"k\u009b":1}]' | sc-log append -q --create --schema schema --source "$source" t
+	mkdir "A/$csi"
+	sc-seal t --archive "A/$csi" --force
+	for place in "A/$csi/t" t; do
+		show 0 info "$place"
+		shows 'schema .*"k.".*'
+		[[ $output != *$'\e'* && $output != *"$csi"* ]]
+	done
+	shows 'source a.\[5m.b at 7'
+	[[ $(sc-log info t) == *"k$csi"*$'\n'"source       $source at 7" ]]
+}
+
+@test "the command that creates a missing log quotes its path" {
+	show 3 check "it's new"
+	commands | sh -e
+	show 0 check "it's new"
+	run -66 sc-serve --listen 127.0.0.1:0 'n=two words'
+	sh -ec "${output##*with: }"
+	show 0 check 'two words'
+}
+
 @test "archives in a directory or a bucket are a table" {
 	local place
 

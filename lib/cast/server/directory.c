@@ -219,7 +219,7 @@ static int begin_scan(struct sc_directory *d, struct sc_err *err)
 	sc_err_sys(err, code, errnum, "cannot read");
 	sc_err_on(err, "directory", dir);
 	if (errnum == ENOENT)
-		sc_err_next(err, "create it with: mkdir -p %s", dir);
+		sc_err_next(err, "create it with: mkdir -p %s", SC_WORD(dir));
 	return code;
 }
 
@@ -287,7 +287,7 @@ int sc_directory_open(struct sc_app *app, struct sc_err *err)
 	if (LIST_EMPTY(&d->entries))
 		sc_app_say(app, SC_NOTICE,
 			   "directory '%s' has no logs yet; add one with: sc-log create %s/NAME",
-			   dir, dir);
+			   dir, SC_WORD(dir));
 	return 0;
 }
 

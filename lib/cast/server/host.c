@@ -44,7 +44,7 @@ static int split_spec(const char *spec, char *ret_name, const char **ret_path, s
 		if (sc_path_base(spec, ret_name, SC_HOST_NAME_MAX + 1) < 0) {
 			sc_err_set(err, SC_E_NOLOG, "cannot serve", "no such log");
 			sc_err_on(err, "log", spec);
-			return sc_err_next(err, "create it with: sc-log create %s", spec);
+			return sc_err_next(err, "create it with: sc-log create %s", SC_WORD(spec));
 		}
 		return 0;
 	}
