@@ -449,6 +449,16 @@ static int exchange(struct sc_round *r, const struct sc_archive_options *options
 }
 
 /* A loss goes to r->loss, so that it holds up nothing. */
+static void find_loss(struct sc_round *r, struct sc_archiver *archiver,
+		      const struct sc_archive_options *options)
+{
+	const int rc = sc_archive_report_losses(archiver, false, options, &r->loss);
+
+	/* A dry run lists segments that cannot be read yet. */
+	if (rc == 0 && r->o->check_archive && !r->o->dry_run)
+		sc_archive_check_joins(sc_archive_of(archiver), &r->loss);
+}
+
 static int sync_owned(struct sc_round *r, const struct sc_archive_options *options,
 		      struct sc_err *err)
 {
@@ -475,7 +485,7 @@ static int sync_owned(struct sc_round *r, const struct sc_archive_options *optio
 	if (later == 0 && accept)
 		later = sc_archive_report_losses(archiver, true, options, &now);
 	else if (later == 0)
-		sc_archive_report_losses(archiver, false, options, &r->loss);
+		find_loss(r, archiver, options);
 	if (later == 0)
 		later = sc_holdings_save(archive, &now);
 	if (later == 0)

@@ -68,6 +68,29 @@ prints() { # FIRST LAST ARGUMENT...
 	prints 8 10 t --last 3
 }
 
+@test "--check-archive finds a missing piece whose rows the log has deleted" {
+	local piece
+
+	for piece in 001 011; do
+		rm -rf t A/t
+		sc-log create -q t --journal-size 4K
+		for first in 1 11; do
+			seq -f '"%01000g"' 5 | sc-log append -q t
+			sc-seal t --archive A --ship
+			ship $((first + 5)) $((first + 6))
+			sc-log trim t --before $((first + 5))
+			ship $((first + 7)) $((first + 9)) --force
+		done
+		sc-seal t --archive A --check-archive
+		rm A/t/journal/*"$piece"-*
+		run -65 sc-seal t --archive A --check-archive
+		[[ $output == *"offsets $((10#$piece)) to "*--accept-loss* ]]
+		sc-seal t --archive A --accept-loss
+		sc-seal t --archive A --check-archive
+		sc-log check t
+	done
+}
+
 @test "the check finds a missing piece between two others" {
 	ship 1 3 --force
 	ship 4 5

@@ -210,7 +210,7 @@ static bool is_new_loss(struct sc_archive *archive, const struct sc_losses *loss
 }
 
 /* list.json names no pieces, so only the offsets between the objects can show that one is missing. */
-static int audit_joins(struct sc_archive *archive, struct sc_err *err)
+int sc_archive_check_joins(struct sc_archive *archive, struct sc_err *err)
 {
 	struct sc_offsets gap = sc_archive_lost_start(archive);
 	struct sc_losses losses = { .latest_us = 0 };
@@ -254,7 +254,7 @@ static int audit(struct sc_archiver *archiver, const struct sc_archive_options *
 		return rc;
 	lost = sc_archive_report_losses(archiver, false, options, &loss);
 	if (lost == 0 && rc == 0 && !sc_archive_observes(&archiver->archive))
-		return audit_joins(&archiver->archive, err);
+		return sc_archive_check_joins(&archiver->archive, err);
 	if (lost == 0)
 		return rc;
 	*err = loss;

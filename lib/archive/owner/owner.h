@@ -110,6 +110,8 @@ int sc_archive_check(struct sc_archiver *archiver, uint64_t from, uint64_t end, 
  * is one, unless ACCEPT, which removes them from the record. */
 int sc_archive_report_losses(struct sc_archiver *archiver, bool accept, const struct sc_archive_options *options,
 			     struct sc_err *err);
+/* SC_E_DATA if a piece is missing before the last object, and no recorded loss explains that. */
+int sc_archive_check_joins(struct sc_archive *archive, struct sc_err *err);
 /* Every segment of the log that the archive has not yet, from the lowest. What an upload that died
  * left is finished. */
 int sc_archive_push(struct sc_archiver *archiver, const struct sc_archive_options *options,
