@@ -134,10 +134,8 @@ void sc_pipe_drop_sink(struct sc_pipe *p)
 
 void sc_pipe_name_place(const struct sc_pipe *p, struct sc_err *err)
 {
-	const bool subscribes = strcmp(err->tried, "cannot subscribe") == 0;
-
 	if (!err->object[0] && p->kind)
-		sc_err_on(err, subscribes ? "to stream" : p->kind, p->place);
+		sc_err_on(err, p->kind, p->place);
 }
 
 void sc_pipe_note(struct sc_pipe *p, const struct sc_err *err)

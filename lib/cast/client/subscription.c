@@ -192,7 +192,7 @@ static void on_opened(void *arg, const struct sc_client_opened *opened)
 
 	s->pipe.silent = replacing(s) || s->phase == VERIFY_ID;
 	end_replacement(s);
-	sc_pipe_opened(&s->pipe, opened, "at stream");
+	sc_pipe_opened(&s->pipe, opened, "to stream");
 	sc_session_connected(s->session);
 	sc_reporter_opened(&s->reporter, opened);
 }
@@ -310,6 +310,7 @@ static bool accept_greeting(struct subscription *s, int rc, struct sc_err *err)
 {
 	if (rc == 0) {
 		s->answered = s->served = true;
+		s->pipe.kind = "at stream"; /* later errors are not about subscribing to it */
 		return true;
 	}
 	if (rc == SC_E_REFUSED || rc == SC_E_USAGE || rc == SC_E_PROTOCOL) /* not a local failure */
