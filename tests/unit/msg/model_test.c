@@ -3,6 +3,7 @@
  * to it. Method: random operations; the model has plain arrays, tries every subscription on every
  * message, and knows nothing of routers, heaps and lists.
  */
+#define PEERS 17 /* every node of every endpoint, and the one that gives the commands */
 #include "lab.h"
 #include "base/clock.h"
 #include "msg/pattern.h"
