@@ -91,8 +91,6 @@ int sc_archive_row_offset(struct sc_archive *archive, uint64_t row, uint64_t *re
 		struct sc_err *err);
 /* 1 and the point before the first row, without its time; 0 if that row is lost or cannot be counted. */
 int sc_archive_start(struct sc_archive *archive, struct sc_log_point *ret_point, struct sc_err *err);
-/* Where the recorded offset gap that contains OFFSET begins, or else OFFSET. */
-uint64_t sc_archive_gap_start(const struct sc_archive *archive, uint64_t offset);
 /* The point before the oldest segment within LIMIT from which no row is missing up to END. */
 int sc_archive_unbroken_start(struct sc_archive *archive, const struct sc_keep *limit,
 			      const struct sc_log_point *end, struct sc_log_point *ret_point, struct sc_err *err);

@@ -46,7 +46,6 @@ struct sc_feed_seek {
 	enum { SC_FEED_BY_TIME = 1, SC_FEED_BY_ROW } by;
 	int64_t time_us; /* the first row appended at or after this time */
 	uint64_t row;    /* the row that was appended after this many others */
-	uint64_t log_start; /* the result of the same search in the log */
 };
 
 /* Nothing of it is borrowed after sc_feed_open. */

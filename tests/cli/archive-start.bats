@@ -164,8 +164,8 @@ prints() { # FIRST LAST ARGUMENT...
 	prints 9 10 t --from 9
 	serve server t
 	for option in "--since=$since" --last=4; do
-		run -79 sc-sub "$url/t" --catch-up --until-end "$option"
-		[[ $output == *'6 to 8'*'--from 9'* ]]
+		run -0 sc-sub "$url/t" --catch-up --until-end "$option"
+		[[ $output == *'rows before offset 9 were removed and may match'* ]]
 	done
 }
 

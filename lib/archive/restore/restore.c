@@ -196,7 +196,8 @@ static int include_accepted(struct sc_restore *r, uint64_t *next, struct sc_err 
 	if (rc == 0 && accepted->count)
 		*next = MAX(*next, accepted->items[accepted->count - 1].next);
 	sc_losses_done(&losses);
-	return rc == SC_E_DATA ? 0 : rc; /* a damaged record must not prevent a restore */
+	/* sc_archive_outages_fetch deals with a damaged record, and gives the way past it. */
+	return rc == SC_E_DATA || (rc < 0 && err && sc_damage_caused(err)) ? 0 : rc;
 }
 
 /*
