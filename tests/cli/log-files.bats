@@ -194,19 +194,20 @@ harm_each() {
 @test "a damaged clock.state delays expiry by a day" {
 	preload_clock
 	set_day() { python3 -c 'import struct, sys, time
-sys.stdout.buffer.write(struct.pack("qqq", int((time.time() + float(sys.argv[1]) * 86400) * 1e6), 0, 0))' "$1" >clock; }
+wall_s, uptime_s = time.time() + float(sys.argv[1]) * 86400, time.monotonic() + float(sys.argv[2]) * 86400
+sys.stdout.buffer.write(struct.pack("qqq", int(wall_s * 1e6), 0, int(uptime_s * 1e6)))' "$@" >clock; }
 	for harm in empty invert; do
 		rm -rf t
 		seq 1000 | sc-log append -q --create t
 		sc-seal t --force
-		set_day 365
+		set_day 365 0
 		seq 1001 1005 | "${with_clock[@]}" sc-log append -q t
 		"${with_clock[@]}" sc-seal t --force --keep-local 7d
 		$harm t/clock.state
 		run -0 "${with_clock[@]}" sc-seal t --keep-local 7d
 		[[ $output == *'clock.state was damaged'* ]]
 		has_rows t 1005
-		set_day 366.1
+		set_day 366.1 1.1
 		"${with_clock[@]}" sc-seal t --keep-local 7d
 		equal "$(sc-log info --json t | jq .first)" 1001
 	done

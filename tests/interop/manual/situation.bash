@@ -13,7 +13,7 @@ prepare_logs() {
 		mentions "(^|[ =])(\./)?$log( |$)" || continue
 		mentions "create( --[a-z]+( [^ ]+)?)* $log" || sc-log append -q --create "$log" <rows.ndjson
 	done
-	if mentions 'ws://|(--dir|info) data( |$)|(prod|backup)/trades' && [[ ! -e data/trades ]]; then
+	if mentions 'ws://|(--dir|info) data( |$)|(prod|backup)/trades|PWD/data' && [[ ! -e data/trades ]]; then
 		sc-log append -q --create data/trades <rows.ndjson
 	fi
 	for log in copy B data/{history,buys}; do
@@ -34,7 +34,7 @@ prepare_archives() {
 	if mentions 'prod/trades|(restore|--catch-up) .*bucket/prod'; then
 		sc-log append -q --create data/trades <rows.ndjson
 		sc-seal data/trades --force --archive s3://bucket/prod
-	elif mentions '\./backup|--max-unarchived|--scrub|--replay-archive data/trades$' && ! mentions --store; then
+	elif mentions '(\.|PWD)/backup|--max-unarchived|--scrub|--replay-archive data/trades$' && ! mentions --store; then
 		mkdir backup
 		sc-seal data/trades --force --archive backup
 	fi
