@@ -407,12 +407,15 @@ int sc_streams_reader_open(struct sc_streams *store, const char *path, const cha
 		.waiter = { .woken = wake, .arg = reader },
 		.event_fd = -1,
 	};
+	if (!reader->path) {
+		free(reader);
+		return sc_api_fail_errno(error, ENOMEM, "cannot read the stream");
+	}
 	sc_ds_answer_init(&reader->response);
 	/* A first read has the same status for a deleted stream as for a trimmed offset. */
 	rc = look_up(store, path, "cannot read", &reader->response, error);
 	if (rc == 0)
-		rc = reader->path ? fetch(reader, from, error)
-				  : sc_api_fail_errno(error, ENOMEM, "cannot read the stream");
+		rc = fetch(reader, from, error);
 	if (rc < 0)
 		sc_streams_reader_close(reader);
 	else
