@@ -29,7 +29,10 @@ def of_log(world: World, log: Log) -> set:
 
 def of_archive(world: World, log: Log) -> set:
     """Each damaged or missing object, each way in which the archive is not the log's, and any rows that it lacks."""
-    archive, found = world.archive(log.archive), causes.of_own_archive(world, log).all
+    # A copy that was put back may be older than its log's first upload, and so record no archive.
+    path = log.archive or log.archiving.place and f"{log.archiving.place}/{log.name}"
+    archive = world.archive(path)
+    found = causes.of_archive(world, log, archive).all if log.archive or archive.stream else set()
     lacking = {row for row in log.history + timeline(archive.tip) if not archive.covers(row)} - archive.unreadable
     given_up = {row for row in lacking if row.abandoned}
     due = causes.expected_rows(archive) | log.archiving.confirmed | log.owed - world.local(log).rows - log.damaged
