@@ -6,6 +6,9 @@
 #include "base/clock.h"
 #include "health/coverage.h"
 #include "log/directory.h"
+#include "log/meta.h"
+#include "log/report/side.h"
+#include "log/seal/table_record.h"
 
 static const struct display_column log_columns[] = {
 	{ "NAME", DISPLAY_NAME },       { "ROWS", DISPLAY_NUMBER },
@@ -141,16 +144,28 @@ static const char *share_text(struct sc_log *log, const struct sc_health *h,
 	return ret_text;
 }
 
+static bool read_size(struct sc_log *log, uint64_t *ret_bytes)
+{
+	struct sc_tables_record tables;
+	struct sc_log_usage usage;
+	struct sc_err ignored;
+
+	if (sc_log_usage(log, &usage, &ignored) < 0)
+		return false;
+	*ret_bytes = usage.journal_bytes + usage.segment_bytes + usage.index_bytes;
+	*ret_bytes += sc_log_file_bytes(log, SC_REFUSED_FILE);
+	*ret_bytes += sc_log_file_bytes(log, SC_RECOVERING_FILE);
+	if (sc_tables_record_read(log, &tables, &ignored) == 1)
+		*ret_bytes += tables.local.bytes;
+	return true;
+}
+
 void overview_add_log(struct overview *o, const char *path, struct sc_log *log,
 		      const struct verdict *v)
 {
 	char age[DISPLAY_SIZE], share[DISPLAY_SIZE], backup[DISPLAY_SIZE];
-	struct sc_log_usage usage;
-	struct sc_err ignored;
-	const bool has_size = log && sc_log_usage(log, &usage, &ignored) == 0;
-	const uint64_t bytes = has_size ? usage.journal_bytes + usage.segment_bytes +
-						  usage.index_bytes
-					: 0;
+	uint64_t bytes = 0;
+	const bool has_size = log && read_size(log, &bytes);
 	const char *const cells[DISPLAY_COLUMNS_MAX] = {
 		name_of(path),
 		v->failed ? DISPLAY_UNKNOWN : COUNT_TEXT(v->health.state.rows),

@@ -22,15 +22,6 @@ struct usage {
 	const char *advice;
 };
 
-static uint64_t file_bytes(const struct sc_log *log, const char *name)
-{
-	char path[PATH_MAX];
-	struct stat st;
-
-	sc_log_file(log, path, name);
-	return stat(path, &st) == 0 ? (uint64_t)st.st_size : 0;
-}
-
 static int count_source(void *count, struct sc_span name, uint64_t offset)
 {
 	(void)name;
@@ -97,11 +88,11 @@ void sc_health_warn_of_limits(struct sc_log *log, const struct sc_archive *archi
 	const struct statvfs disk = disk_of(log);
 	const struct sc_takeovers takeovers = sc_takeovers_of(archive);
 	const struct usage limits[] = {
-		{ "bytes of " SC_LOG_SETTINGS, file_bytes(log, SC_LOG_SETTINGS), SC_SETTINGS_MAX,
-		  "stop changing its schema, or " NEW_LOG },
-		{ "bytes of " SC_ARCHIVE_RECORD, file_bytes(log, SC_ARCHIVE_RECORD),
+		{ "bytes of " SC_LOG_SETTINGS, sc_log_file_bytes(log, SC_LOG_SETTINGS),
+		  SC_SETTINGS_MAX, "stop changing its schema, or " NEW_LOG },
+		{ "bytes of " SC_ARCHIVE_RECORD, sc_log_file_bytes(log, SC_ARCHIVE_RECORD),
 		  SC_ARCHIVE_JSON_MAX, NEW_LOG },
-		{ "bytes of " SC_DAMAGE_RECORD, file_bytes(log, SC_DAMAGE_RECORD),
+		{ "bytes of " SC_DAMAGE_RECORD, sc_log_file_bytes(log, SC_DAMAGE_RECORD),
 		  SC_DAMAGE_RECORD_MAX, NEW_LOG },
 		{ "source names", sources(log), SC_SOURCES_MAX,
 		  "give --source only names that it has, or " NEW_LOG },

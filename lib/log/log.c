@@ -488,6 +488,15 @@ int sc_log_state(struct sc_log *log, struct sc_log_state *ret_state, struct sc_e
 	return 0;
 }
 
+uint64_t sc_log_file_bytes(const struct sc_log *log, const char *name)
+{
+	char path[PATH_MAX];
+	struct stat st;
+
+	sc_log_file(log, path, name);
+	return stat(path, &st) == 0 ? (uint64_t)st.st_size : 0;
+}
+
 int sc_log_usage(struct sc_log *log, struct sc_log_usage *ret_usage, struct sc_err *err)
 {
 	struct sc_log_usage usage = { .journal_bytes = 0 };
@@ -508,9 +517,7 @@ int sc_log_usage(struct sc_log *log, struct sc_log_usage *ret_usage, struct sc_e
 			usage.journal_bytes += (uint64_t)st.st_size;
 	}
 	sc_journal_list_done(&names);
-	sc_log_file(log, path, SC_INDEX_FILE);
-	if (stat(path, &st) == 0)
-		usage.index_bytes = (uint64_t)st.st_size;
+	usage.index_bytes = sc_log_file_bytes(log, SC_INDEX_FILE);
 	if (rc == 0 && log->kv) {
 		struct sc_kv_stat kv;
 

@@ -114,6 +114,8 @@ int sc_settings_recover(const char *path, struct sc_err *err);
 
 /* The path of the file NAME in the log's directory. */
 int sc_log_file(const struct sc_log *log, char ret_path[PATH_MAX], const char *name);
+/* The size of that file, or 0. */
+uint64_t sc_log_file_bytes(const struct sc_log *log, const char *name);
 /* Durably, with the owner, group and mode of log.json. PATH includes the log's path. */
 int sc_log_replace_file(const struct sc_log *log, const char *path, struct sc_span data,
 			struct sc_err *err);
