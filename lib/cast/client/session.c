@@ -190,7 +190,7 @@ static int check_identity(struct sc_session *s, struct sc_err *err)
 			       : 0;
 	if (sc_span_equal(sc_bytes_span(&s->stream_id), id))
 		return 0;
-	sc_err_set(err, SC_E_REFUSED, "cannot resume",
+	sc_err_set(err, SC_E_REFUSED, "cannot resume the subscription",
 		   "the server has another log now (stream id %.*s, before %.*s)", (int)id.len,
 		   id.data, (int)s->stream_id.len, s->stream_id.data);
 	sc_err_field_str(err, "why", "other_log");
