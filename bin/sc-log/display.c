@@ -205,7 +205,7 @@ void display_problem(FILE *out, const char *level, const char *text, struct sc_c
 	pad(out, GAP);
 	put_level(out, sc_span_str(level));
 	for (size_t i = 0; i <= commands.edges && text < end; i++) {
-		const char *edge = i < commands.edges ? end - commands.from_end[i] : end;
+		const char *edge = i < commands.edges ? MAX(text, end - commands.from_end[i]) : end;
 		const struct sc_span part = sc_span(text, (size_t)(edge - text));
 		const bool is_command = i % 2;
 

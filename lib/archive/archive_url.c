@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/advice.h"
 #include "base/file.h"
 #include "base/hex.h"
 #include "archive/archive_internal.h"
@@ -138,8 +139,9 @@ void sc_archive_advise_restore(const char *path, const char *restore, bool has_s
 		snprintf(aside, sizeof(aside), "%.*s.new%u", (int)log.len, log.data, n);
 	sc_err_next(err,
 		    "to restore the former log and add the new rows to it, stop the writers and "
-		    "run: mv -T %1$s %2$s && %3$s && sc-log read %2$s | sc-log append -q "
-		    "--pairs%4$s %1$s; to keep them apart, rename the new log, or move the archive "
+		    "run: " SC_CMD "mv -T %1$s %2$s && %3$s && sc-log read %2$s | sc-log append -q "
+		    "--pairs%4$s %1$s" SC_CMD_END
+		    "; to keep them apart, rename the new log, or move the archive "
 		    "aside",
 		    SC_WORD(path), SC_WORD(aside), restore, has_schema ? " --evolve" : "");
 }

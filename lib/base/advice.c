@@ -3,6 +3,7 @@
 
 #include <assert.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define FORMAT_SIZE 1024
 #define CUT_MARGIN 4 /* a text is cut between characters, so it may not fill its buffer */
@@ -38,4 +39,19 @@ struct sc_commands sc_advice_format(sc_advice_printer *print, char *ret_text, si
 	for (size_t i = 0; i < commands.edges; i++)
 		commands.from_end[i] = (uint16_t)(len - positions[i]);
 	return commands;
+}
+
+void sc_commands_add_quoted(struct sc_commands *commands, const char *text, const char *quote,
+			    struct sc_commands quoted)
+{
+	const char *start = strstr(text, quote);
+
+	if (!start)
+		return;
+	quoted.edges = (uint16_t)MIN(quoted.edges, SC_COMMAND_EDGES_MAX - commands->edges);
+	for (size_t i = 0; i < quoted.edges; i++)
+		quoted.from_end[i] += (uint16_t)(strlen(start) - strlen(quote));
+	for (size_t i = 0; i < commands->edges; i++)
+		quoted.from_end[quoted.edges++] = commands->from_end[i];
+	*commands = quoted;
 }

@@ -28,6 +28,10 @@ typedef void sc_advice_printer(char *ret_text, size_t size, const char *format, 
 struct sc_commands sc_advice_format(sc_advice_printer *print, char *ret_text, size_t size,
 				    const char *format, va_list args);
 
+/* Adds to the COMMANDS of TEXT those of QUOTE, a message that TEXT may quote before its own commands. */
+void sc_commands_add_quoted(struct sc_commands *commands, const char *text, const char *quote,
+			    struct sc_commands quoted);
+
 /* Those of sc_err_advice, and so of an uncut sc_err_line. */
 struct sc_err;
 struct sc_commands sc_err_commands(const struct sc_err *err);

@@ -6,7 +6,6 @@
 #include <sys/param.h>
 
 #include "base/file.h"
-#include "base/peer.h"
 #include "health/health.h"
 #include "log/directory.h"
 #include "log/meta.h"
@@ -98,6 +97,7 @@ static void begin_run(struct sc_feed_report *r, const struct sc_status *previous
 					.heard_us = previous->heard_us,
 					.restarts = sc_health_count_restart(previous) };
 	memcpy(r->status.text, previous->text, sizeof(r->status.text));
+	r->status.commands = previous->commands;
 }
 
 int64_t sc_feed_report_start(struct sc_feed_report *r, struct sc_log *log)
@@ -141,6 +141,7 @@ void sc_feed_report_change(struct sc_feed_report *r, enum sc_feed_change change,
 		status->waiting_us = r->trouble_us;
 	}
 	snprintf(status->text, sizeof(status->text), "%.*s", (int)reason.len, reason.data);
+	status->commands.edges = 0;
 }
 
 void sc_feed_report_standby(struct sc_feed_report *r, bool is_ready, uint64_t switches)
@@ -182,12 +183,10 @@ static bool reports_end(struct sc_feed_report *r, bool has_failed)
 
 void sc_feed_report_end(struct sc_feed_report *r, const struct sc_err *failure)
 {
-	char reason[sizeof(r->status.text)] = "";
-
-	if (failure)
-		sc_peer_strip_line(failure, reason, sizeof(reason));
 	if (reports_end(r, failure != NULL)) {
-		sc_feed_report_change(r, SC_FEED_LOST, r->status.heard_us, sc_span_str(reason));
+		sc_feed_report_change(r, SC_FEED_LOST, r->status.heard_us, SC_SPAN(""));
+		if (failure)
+			r->status.commands = sc_status_describe(failure, r->status.text);
 		r->status.end = failure ? SC_CAPTURE_FAILED : SC_CAPTURE_STOPPED;
 		write_report(r);
 	}

@@ -139,6 +139,7 @@ static void examine_process(struct sc_exam *e, bool runs)
 		examine_running(e);
 	else
 		examine_ended(e);
+	sc_exam_mark_quote(e, SC_FOUND_CAPTURE, &e->h->capture);
 }
 
 static void add_gap(struct sc_exam *e)

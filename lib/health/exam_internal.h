@@ -74,6 +74,8 @@ struct sc_exam {
 __attribute__((format(printf, 3, 4))) bool sc_exam_add(struct sc_exam *e, enum sc_finding finding,
 						       const char *format, ...);
 void sc_exam_add_error(struct sc_exam *e, enum sc_finding finding, const struct sc_err *err);
+/* If the problem of FINDING quotes the text of REPORT, marks the commands in that too. Call it once. */
+void sc_exam_mark_quote(struct sc_exam *e, enum sc_finding finding, const struct sc_status *report);
 
 int64_t sc_exam_ms_since(int64_t us);
 bool sc_exam_is_within(uint64_t us, int64_t ms);

@@ -110,6 +110,15 @@ void sc_exam_add_error(struct sc_exam *e, enum sc_finding finding, const struct 
 		e->h->commands[findings[finding].problem] = sc_err_commands(err);
 }
 
+void sc_exam_mark_quote(struct sc_exam *e, enum sc_finding finding, const struct sc_status *report)
+{
+	const enum sc_problem problem = findings[finding].problem;
+
+	if (e->h->problems[problem])
+		sc_commands_add_quoted(&e->h->commands[problem], e->h->problems[problem],
+				       report->text, report->commands);
+}
+
 static int examine_rows(struct sc_exam *e, struct sc_err *err)
 {
 	struct sc_health *h = e->h;
@@ -216,6 +225,7 @@ static void examine_maintenance(struct sc_exam *e)
 		sc_exam_add(e, report.failing ? SC_FOUND_MAINTENANCE : SC_FOUND_MISCONFIGURED,
 			    "%s; this lasts until sc-seal succeeds, run: " SC_CMD "%s" SC_CMD_END,
 			    report.text, seal_command(e, archives, command));
+	sc_exam_mark_quote(e, SC_FOUND_MAINTENANCE, &report);
 }
 
 static void examine_refused(struct sc_exam *e)

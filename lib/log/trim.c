@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "base/advice.h"
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/search.h"
@@ -141,7 +142,8 @@ static int check_countable(struct sc_log *log, const struct sc_state *state, uin
 		   first, to->offset - 1, before);
 	sc_log_err(log, err);
 	sc_err_next(err,
-		    "if the archive has them, run: sc-seal %s --scrub 0; otherwise keep them all "
+		    "if the archive has them, run: " SC_CMD "sc-seal %s --scrub 0" SC_CMD_END
+		    "; otherwise keep them all "
 		    "with --before %" PRIu64 ", or delete them all with --before %" PRIu64,
 		    SC_WORD(log->path), first, to->offset);
 	sc_err_cause(err, SC_CAUSE_DAMAGED);

@@ -9,6 +9,7 @@
 
 #include "archive/compare/losses.h"
 #include "archive/owner/verify.h"
+#include "base/advice.h"
 #include "base/clock.h"
 #include "base/plural.h"
 #include "log/directory.h"
@@ -568,12 +569,13 @@ static void describe(struct sc_round *r, int tier, struct sc_offsets rows)
 		sc_err_next(err,
 			    "run sc-seal --scrub 0 on the archive's owner, on %s; if only this "
 			    "copy has the rows, run sc-seal here with --archive and --take-over; "
-			    "if the owner has accepted their loss, run: sc-seal %s --accept-loss",
+			    "if the owner has accepted their loss, run: " SC_CMD
+			    "sc-seal %s --accept-loss" SC_CMD_END,
 			    r->view.host, SC_WORD(r->target->path));
 	else
 		sc_err_next(err,
 			    "%sput back an intact file, or give its unreadable "
-			    "rows up with: sc-seal %s --accept-loss",
+			    "rows up with: " SC_CMD "sc-seal %s --accept-loss" SC_CMD_END,
 			    other_copies(r, err->first, err->last), SC_WORD(r->target->path));
 	if (!err->cause)
 		sc_err_cause(err, SC_CAUSE_DAMAGED);

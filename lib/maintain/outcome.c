@@ -3,7 +3,6 @@
 #include <unistd.h>
 
 #include "base/file.h"
-#include "base/peer.h"
 #include "log/directory.h"
 #include "log/report/jobs.h"
 #include "maintain/schedule_internal.h"
@@ -118,12 +117,12 @@ void sc_outcome_record(struct sc_schedule_entry *e)
 {
 	const struct sc_err *failure = sc_schedule_failure(e);
 	const struct sc_round_options *o = &e->schedule->round;
-	char reason[sizeof((struct sc_status){ 0 }.text)] = "";
-	const struct sc_jobs_result result = { .succeeded = e->succeeded,
-					       .failed = failed_jobs(e),
-					       .may_be_slip = may_be_slip(e),
-					       .is_unattended = is_unattended(),
-					       .reason = reason };
+	char reason[SC_STATUS_TEXT_SIZE] = "";
+	struct sc_jobs_result result = { .succeeded = e->succeeded,
+					 .failed = failed_jobs(e),
+					 .may_be_slip = may_be_slip(e),
+					 .is_unattended = is_unattended(),
+					 .reason = reason };
 
 	e->succeeded = 0;
 	/* A run that met another, or was interrupted, says nothing about the log. */
@@ -131,17 +130,19 @@ void sc_outcome_record(struct sc_schedule_entry *e)
 	    !sc_log_exists(e->target.path))
 		return;
 	if (failure)
-		sc_peer_strip_line(failure, reason, sizeof(reason));
+		result.commands = sc_status_describe(failure, reason);
 	sc_jobs_record(e->target.path, &result);
 }
 
-static void fail_start(const struct sc_schedule *s, const char *path, const char *reason)
+static void fail_start(const struct sc_schedule *s, const char *path, const struct sc_err *err)
 {
+	char reason[SC_STATUS_TEXT_SIZE];
 	const struct sc_jobs_result result = {
 		.failed = s->round.archive ? SC_JOB_ARCHIVE : SC_JOB_SEAL,
 		.may_be_slip = true,
 		.is_unattended = is_unattended(),
 		.reason = reason,
+		.commands = sc_status_describe(err, reason),
 	};
 
 	if (sc_log_exists(path))
@@ -150,19 +151,16 @@ static void fail_start(const struct sc_schedule *s, const char *path, const char
 
 int sc_schedule_fail_start(const struct sc_schedule *s, const struct sc_err *err)
 {
-	char reason[sizeof((struct sc_status){ 0 }.text)];
-
 	/* A server records the failure of its child, and a busy log has another sc-seal. */
 	if (s->round.dry_run || s->supervisor || err->code == SC_E_BUSY)
 		return err->code;
-	sc_peer_strip_line(err, reason, sizeof(reason));
 	for (char *const *operand = s->operands; *operand; operand++) {
 		struct sc_log_list list = { .count = 0 };
 
-		fail_start(s, *operand, reason);
+		fail_start(s, *operand, err);
 		(void)sc_log_list(*operand, SC_LOG_PRESENT, &list, NULL);
 		for (size_t i = 0; i < list.count; i++)
-			fail_start(s, list.paths[i], reason);
+			fail_start(s, list.paths[i], err);
 		sc_log_list_done(&list);
 	}
 	return err->code;

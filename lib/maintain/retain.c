@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "archive/restore/restore.h"
+#include "base/advice.h"
 #include "base/plural.h"
 #include "base/sys.h"
 #include "log/seal/table_record.h"
@@ -290,8 +291,8 @@ static int check_blocked(const struct sc_round *r, const struct plan *p, struct 
 		   SC_NUMBERED("offset", s->first, s->last));
 	sc_log_err(r->target->log, err);
 	sc_err_next(err,
-		    "save a copy of its file, and run: sc-log trim %s --before %" PRIu64
-		    " --drop-unarchived",
+		    "save a copy of its file, and run: " SC_CMD "sc-log trim %s --before %" PRIu64
+		    " --drop-unarchived" SC_CMD_END,
 		    SC_WORD(r->target->path), s->last + 1);
 	sc_err_cause(err, SC_CAUSE_UNARCHIVED);
 	sc_err_range(err, s->first, s->last);

@@ -102,6 +102,44 @@ age='[0-9hms]+'
 	shows ' if it remains, give it up:'
 }
 
+@test "the command in the error of a failed sc-seal works as shown" {
+	rows 'my log'
+	mkdir B
+	sc-seal 'my log' --archive A --force
+	run -66 sc-seal 'my log' --archive B
+	shift_clock 7200
+	width=40 show 2 check --levels 'my log'
+	[[ $(commands | wc -l) == 3 ]]
+	commands | grep -e '--move-archive$' | sh -e
+	same <(sc-catchup 'B/my log') <(sc-log read 'my log')
+	show 0 check 'my log'
+}
+
+@test "the command in the error of a failed capture has its own line, until another error replaces it" {
+	feed text 1
+	rows t
+	sc-log retire t
+	run ! capture --log t -n 1
+	sc-log revive t
+	show 0 info t
+	same <(commands) <(printf '%s\n' 'sc-log revive t' 'rm t/.status/capture')
+	run ! capture --log t --exit-on true
+	show 0 info t
+	[[ $(commands) == 'rm t/.status/capture' ]]
+}
+
+@test "a log's size includes its table and its set-aside messages" {
+	local shown stored
+
+	head -c 3000000 /dev/urandom | base64 | sc-log append -q --create --wrap d/t
+	sc-seal d --force --table
+	head -c 3000000 /dev/zero >d/t/refused.jsonl
+	show 0 info d
+	shown=$(awk '$1 == "t" && $4 == "MiB" { print int($3 * 1024) }' screen)
+	stored=$(du -sk --apparent-size --exclude='.spare.*' d/t | cut -f1)
+	((shown > stored - 1024 && shown < stored + 1024))
+}
+
 @test "info has readable values, names outages as the status page does, and does not refer to itself" {
 	local name
 

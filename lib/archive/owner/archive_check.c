@@ -5,6 +5,7 @@
 
 #include "archive/owner/owner_internal.h"
 #include "archive/compare/losses.h"
+#include "base/advice.h"
 #include "base/plural.h"
 
 #define FULL_CHECK_US (24 * 3600 * INT64_C(1000000))
@@ -181,9 +182,9 @@ static int audit_objects(struct sc_archive *archive, const struct sc_archive_opt
 	sc_damage_done(&damage);
 	if (rc < 0 || !key[0])
 		return rc;
-	sc_err_set(err, SC_E_DATA, "cannot use the archive of", "it is damaged or missing");
+	sc_err_set(err, SC_E_DATA, "cannot use", "it is damaged or missing");
 	sc_archive_err(archive, key, err);
-	sc_err_next(err, "repair it with: sc-seal %s --scrub 0",
+	sc_err_next(err, "repair it with: " SC_CMD "sc-seal %s --scrub 0" SC_CMD_END,
 		    SC_WORD(sc_log_path(archive->log)));
 	sc_err_cause(err, SC_CAUSE_DAMAGED);
 	return SC_E_DATA;
@@ -233,7 +234,7 @@ int sc_archive_check_joins(struct sc_archive *archive, struct sc_err *err)
 		   sc_plural_range("object with offset", "objects with offsets", gap.first,
 				   gap.next - 1, true, SC_PLURAL_BUFFER));
 	sc_err_on(err, "archive", archive->url);
-	sc_err_next(err, "repair it with: sc-seal %s --scrub 0",
+	sc_err_next(err, "repair it with: " SC_CMD "sc-seal %s --scrub 0" SC_CMD_END,
 		    SC_WORD(sc_log_path(archive->log)));
 	sc_err_cause(err, SC_CAUSE_DAMAGED);
 	return SC_E_DATA;

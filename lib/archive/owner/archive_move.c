@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "archive/owner/owner_internal.h"
+#include "base/advice.h"
 #include "base/file.h"
 #include "base/plural.h"
 #include "log/replica/status.h"
@@ -42,8 +43,9 @@ static int refuse_unread(const struct move *m, const struct sc_archive_item *ite
 			 struct sc_err *err)
 {
 	sc_err_next(err,
-		    "retry, or give up what cannot be read of %s with: sc-seal %s --archive %s "
-		    "--move-archive --accept-loss",
+		    "retry, or give up what cannot be read of %s with: " SC_CMD
+		    "sc-seal %s --archive %s "
+		    "--move-archive --accept-loss" SC_CMD_END,
 		    SC_NUMBERED("row", item->first, item->last), SC_WORD(sc_log_path(m->to->log)),
 		    sc_store_url(m->to->store));
 	sc_err_range(err, item->first, item->last);
@@ -183,8 +185,9 @@ static int check_in_sync(const struct sc_archive *archive, struct sc_err *err)
 		   "it lacks rows of '%s', and is not in sync with its store", archive->record.url);
 	sc_log_err(archive->log, err);
 	sc_err_next(err,
-		    "run: sc-log replicate --once --store %s %s && sc-seal %s --archive %s "
-		    "--move-archive",
+		    "run: " SC_CMD
+		    "sc-log replicate --once --store %s %s && sc-seal %s --archive %s "
+		    "--move-archive" SC_CMD_END,
 		    sc_log_store(archive->log), path, path, sc_store_url(archive->store));
 	sc_err_cause(err, SC_CAUSE_AHEAD);
 	return SC_E_REFUSED;
@@ -280,8 +283,8 @@ int sc_archive_move(struct sc_log *log, const char *url, const struct sc_store_s
 	} else if (rc < 0 && is_source_empty(&m, err)) {
 		/* The operator wants to leave that location, where another copy may archive by now. */
 		sc_err_next(err,
-			    "mount its disk, or put it back; if it is lost, run: "
-			    "sc-seal %s --archive %s --new-archive",
+			    "mount its disk, or put it back; if it is lost, run: " SC_CMD
+			    "sc-seal %s --archive %s --new-archive" SC_CMD_END,
 			    SC_WORD(sc_log_path(log)), sc_store_url(m.to->store));
 	}
 	sc_archiver_close(m.target);

@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "archive/owner/owner_internal.h"
+#include "base/advice.h"
 #include "base/plural.h"
 #include "base/sys.h"
 #include "log/hole.h"
@@ -104,8 +105,9 @@ static int check_not_empty(const struct sc_archive *archive, struct sc_err *err)
 	sc_err_set(err, SC_E_NOLOG, TRIED,
 		   "its " SC_ARCHIVE_RECORD " is damaged, and '%s' holds no archive", archive->url);
 	sc_err_next(err,
-		    "mount its disk, or check --archive; if the archive is lost, run: sc-seal %s "
-		    "--archive %s --new-archive",
+		    "mount its disk, or check --archive; if the archive is lost, run: " SC_CMD
+		    "sc-seal %s "
+		    "--archive %s --new-archive" SC_CMD_END,
 		    SC_WORD(sc_log_path(archive->log)), sc_store_url(archive->store));
 	return sc_holdings_refuse(archive, SC_E_NOLOG, SC_CAUSE_ARCHIVE_MISSING, err);
 }

@@ -6,6 +6,7 @@
 
 #include "archive/owner/owner_internal.h"
 #include "archive/compare/losses.h"
+#include "base/advice.h"
 #include "base/file.h"
 #include "base/plural.h"
 #include "log/report/side.h"
@@ -494,16 +495,17 @@ static int refuse_limits(const struct sc_removal *r, bool lags, struct sc_err *e
 	if (lags) {
 		sc_err_set(err, SC_E_CONFIG, TRIED,
 			   "its store has later settings, which may have other limits");
-		sc_err_next(err, "run: sc-log replicate --once --store %s %s", sc_log_store(r->log),
-			    path);
+		sc_err_next(err, "run: " SC_CMD "sc-log replicate --once --store %s %s" SC_CMD_END,
+			    sc_log_store(r->log), path);
 	} else {
 		sc_err_set(err, SC_E_CONFIG, TRIED,
 			   "its limits may be out of date: '%s/" SC_ARCHIVE_LOG
 			   "' records others, which are not older",
 			   r->archiver->archive.url);
 		sc_err_next(err,
-			    "record the right ones with: sc-log migrate %s%s%s --keep-local LIMIT "
-			    "--keep-archive LIMIT",
+			    "record the right ones with: " SC_CMD
+			    "sc-log migrate %s%s%s --keep-local LIMIT "
+			    "--keep-archive LIMIT" SC_CMD_END,
 			    path, sc_log_store(r->log) ? " --store " : "",
 			    sc_log_store(r->log) ? sc_log_store(r->log) : "");
 	}

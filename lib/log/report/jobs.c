@@ -84,6 +84,7 @@ static void fail(struct sc_status *status, uint64_t jobs, const char *reason)
 	status->failing |= jobs;
 	status->text_jobs = jobs;
 	snprintf(status->text, sizeof(status->text), "%s", reason);
+	status->commands.edges = 0;
 }
 
 static void fail_as_killed(struct sc_status *status, uint64_t jobs)
@@ -147,6 +148,9 @@ static void apply(struct sc_status *status, const struct sc_jobs_result *result,
 		fail(status, result->failed, result->reason);
 	else if (!status->failing)
 		snprintf(status->text, sizeof(status->text), "%s", result->reason);
+	else
+		return;
+	status->commands = result->commands;
 }
 
 void sc_jobs_record(const char *log, const struct sc_jobs_result *result)

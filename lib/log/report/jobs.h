@@ -26,6 +26,7 @@ struct sc_jobs_result {
 	bool may_be_slip;           /* wrong arguments: the job is failing only if they recur */
 	bool is_unattended;         /* the run has no terminal */
 	const char *reason;
+	struct sc_commands commands; /* in the reason */
 };
 
 /* Returns the descriptor that holds the report, or -1. A service is expected back after a reboot. */

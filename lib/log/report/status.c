@@ -12,6 +12,7 @@
 #include "base/file.h"
 #include "base/hex.h"
 #include "base/owner.h"
+#include "base/peer.h"
 #include "log/format/meta.h"
 #include "log/layout.h"
 #include "log/meta.h"
@@ -50,6 +51,41 @@ static const char *path_of(const char *log, const char *name, char path[PATH_SIZ
 	return path;
 }
 
+struct sc_commands sc_status_describe(const struct sc_err *err, char ret_text[SC_STATUS_TEXT_SIZE])
+{
+	const struct sc_err own = sc_peer_strip(err);
+	const size_t len = sc_err_line(&own, ret_text, SC_STATUS_TEXT_SIZE);
+	const bool is_whole = sc_span_ends(sc_span(ret_text, len),
+					   sc_span_str(sc_err_advice(&own)));
+
+	return is_whole ? sc_err_commands(&own) : (struct sc_commands){ .edges = 0 };
+}
+
+static void parse_commands(const struct sc_json *root, struct sc_status *status)
+{
+	uint64_t edges[SC_COMMAND_EDGES_MAX], limit = strlen(status->text);
+	struct sc_json array;
+	size_t count;
+
+	if (!sc_json_get(root, "commands", &array))
+		return;
+	count = sc_meta_numbers(&array, edges, SC_COUNT(edges));
+	for (size_t i = 0; i < count; i++) {
+		if (edges[i] >= limit)
+			return;
+		limit = status->commands.from_end[i] = (uint16_t)edges[i];
+	}
+	status->commands.edges = (uint16_t)(count - count % 2);
+}
+
+static void put_commands(const struct sc_commands *commands, struct sc_jsonw *w)
+{
+	sc_jsonw_array(w, "commands");
+	for (size_t i = 0; i < commands->edges; i++)
+		sc_jsonw_u64(w, NULL, commands->from_end[i]);
+	sc_jsonw_end(w);
+}
+
 static bool parse(struct sc_span text, struct sc_status *status)
 {
 	struct sc_json root;
@@ -59,6 +95,7 @@ static bool parse(struct sc_span text, struct sc_status *status)
 	for (size_t i = 0; i < SC_COUNT(numbers); i++)
 		sc_json_get_u64(&root, numbers[i].key, number(status, i));
 	sc_json_get_text(&root, "text", status->text, sizeof(status->text));
+	parse_commands(&root, status);
 	sc_json_get_text(&root, "skip_file", status->skip_file, sizeof(status->skip_file));
 	return true;
 }
@@ -133,6 +170,8 @@ int sc_status_write(const char *log, const char *name, struct sc_status *status,
 		if (*number(status, i))
 			sc_jsonw_u64(&w, numbers[i].key, *number(status, i));
 	sc_jsonw_str(&w, "text", status->text);
+	if (status->commands.edges)
+		put_commands(&status->commands, &w);
 	if (status->skip_file[0])
 		sc_jsonw_str(&w, "skip_file", status->skip_file);
 	sc_meta_put_checksum(&w, &out);

@@ -13,6 +13,7 @@
 #ifndef SC_LOG_REPORT_STATUS_H
 #define SC_LOG_REPORT_STATUS_H
 
+#include "base/advice.h"
 #include "base/bytes.h"
 #include "base/err.h"
 
@@ -20,6 +21,7 @@
 #define SC_STATUS_MAINTENANCE "maintenance" /* exists while sc-seal runs or fails */
 #define SC_STATUS_SET_ASIDE "set-aside"     /* of the consumer that did so last; the text is its name */
 #define SC_STATUS_NAME_SIZE 256
+#define SC_STATUS_TEXT_SIZE 1200
 
 enum sc_capture_end { SC_CAPTURE_UNFINISHED, SC_CAPTURE_STOPPED, SC_CAPTURE_FAILED };
 
@@ -27,7 +29,8 @@ enum sc_capture_end { SC_CAPTURE_UNFINISHED, SC_CAPTURE_STOPPED, SC_CAPTURE_FAIL
 struct sc_status {
 	uint64_t updated_us; /* set by sc_status_write; 0: there is no report */
 	bool damaged;        /* set by sc_status_read: there is one, but it cannot be read */
-	char text[1200];
+	char text[SC_STATUS_TEXT_SIZE];
+	struct sc_commands commands; /* in the text of a capture or sc-seal */
 	/* A capture. The text is its last error. */
 	uint64_t started_us;
 	uint64_t end;        /* an enum sc_capture_end */
@@ -54,6 +57,8 @@ struct sc_status {
 struct sc_status sc_status_read(const char *log, const char *name);
 int sc_status_write(const char *log, const char *name, struct sc_status *status, struct sc_err *err);
 void sc_status_remove(const char *log, const char *name);
+/* The text for a report of ERR, without any words of a peer. Returns its commands. */
+struct sc_commands sc_status_describe(const struct sc_err *err, char ret_text[SC_STATUS_TEXT_SIZE]);
 
 /* Shows that the reporter is running, until the returned descriptor is closed; or -1. */
 int sc_status_hold(const char *log, const char *name);

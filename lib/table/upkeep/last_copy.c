@@ -7,6 +7,7 @@
 #include <sys/param.h>
 
 #include "archive/record.h"
+#include "base/advice.h"
 #include "base/plural.h"
 #include "log/hole.h"
 #include "log/seal/damage.h"
@@ -56,8 +57,8 @@ static int refuse(const struct sc_upkeep *u, struct sc_offsets rows, struct sc_e
 		   SC_NUMBERED("row", rows.first, rows.next - 1));
 	sc_log_err(u->log, err);
 	sc_err_next(err,
-		    "put back their segment, or save the Parquet files in data/ and run: "
-		    "sc-seal %s --accept-loss --rebuild-table",
+		    "put back their segment, or save the Parquet files in data/ and run: " SC_CMD
+		    "sc-seal %s --accept-loss --rebuild-table" SC_CMD_END,
 		    path);
 	sc_err_cause(err, SC_CAUSE_DAMAGED);
 	sc_err_range(err, rows.first, rows.next - 1);
