@@ -1,14 +1,15 @@
 /* overview.c: see overview.h. */
 #include "overview.h"
 
+#include <dirent.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 
 #include "base/clock.h"
 #include "health/coverage.h"
 #include "log/directory.h"
 #include "log/meta.h"
 #include "log/report/side.h"
-#include "log/seal/table_record.h"
 
 static const struct display_column log_columns[] = {
 	{ "NAME", DISPLAY_NAME },       { "ROWS", DISPLAY_NUMBER },
@@ -144,9 +145,27 @@ static const char *share_text(struct sc_log *log, const struct sc_health *h,
 	return ret_text;
 }
 
+static uint64_t directory_bytes(const struct sc_log *log, const char *name)
+{
+	const struct dirent *entry;
+	char path[PATH_MAX];
+	uint64_t bytes = 0;
+	struct stat st;
+	DIR *dir;
+
+	sc_log_file(log, path, name);
+	dir = opendir(path);
+	if (!dir)
+		return 0;
+	while ((entry = readdir(dir)))
+		if (fstatat(dirfd(dir), entry->d_name, &st, 0) == 0 && S_ISREG(st.st_mode))
+			bytes += (uint64_t)st.st_size;
+	closedir(dir);
+	return bytes;
+}
+
 static bool read_size(struct sc_log *log, uint64_t *ret_bytes)
 {
-	struct sc_tables_record tables;
 	struct sc_log_usage usage;
 	struct sc_err ignored;
 
@@ -155,8 +174,8 @@ static bool read_size(struct sc_log *log, uint64_t *ret_bytes)
 	*ret_bytes = usage.journal_bytes + usage.segment_bytes + usage.index_bytes;
 	*ret_bytes += sc_log_file_bytes(log, SC_REFUSED_FILE);
 	*ret_bytes += sc_log_file_bytes(log, SC_RECOVERING_FILE);
-	if (sc_tables_record_read(log, &tables, &ignored) == 1)
-		*ret_bytes += tables.local.bytes;
+	/* The table's own total omits replaced files, which stay for an hour or more. */
+	*ret_bytes += directory_bytes(log, "data") + directory_bytes(log, "metadata");
 	return true;
 }
 

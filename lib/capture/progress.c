@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "archive/owner/gate.h"
+#include "base/advice.h"
 #include "base/file.h"
 #include "json/line.h"
 #include "log/report/side.h"
@@ -101,7 +102,9 @@ static int verify_stored(struct sc_log *log, struct sc_err *err)
 		   " may be their only copy");
 	sc_log_err(log, err);
 	sc_err_cause(err, SC_CAUSE_DAMAGED);
-	return sc_err_next(err, "copy that file, and before you retry, run: sc-seal %s --scrub 0",
+	return sc_err_next(err,
+			   "copy that file, and before you retry, run: " SC_CMD
+			   "sc-seal %s --scrub 0" SC_CMD_END,
 			   SC_WORD(sc_log_path(log)));
 }
 

@@ -215,12 +215,17 @@ static void examine_maintenance(struct sc_exam *e)
 	const uint64_t jobs = report.failing | sc_jobs_misconfigured(&report);
 	const bool archives = (jobs & (SC_JOB_ARCHIVE | SC_JOB_ARCHIVE_TABLE)) &&
 			      !sc_log_is_backup(e->log);
+	/* The problem of an archive that has never worked only refers to this error. */
+	const bool explains_archive = e->h->archive.never_worked &&
+				      ((report.failing | report.slipped) & SC_JOB_ARCHIVE);
 	char command[PATH_MAX];
 
 	if (report.running && sc_jobs_seal_is_suspended(e->path))
 		sc_exam_add(e, SC_FOUND_MAINTENANCE, "sc-seal is suspended; " SC_CONTINUE_IT);
 	else if (e->o->maintenance)
 		sc_exam_add(e, SC_FOUND_MAINTENANCE, "%s", e->o->maintenance);
+	else if (explains_archive && e->o->wording != SC_WORDING_RELEASED)
+		sc_exam_add(e, SC_FOUND_MAINTENANCE, "%s", report.text);
 	else if (jobs && !explains_maintenance(e->h))
 		sc_exam_add(e, report.failing ? SC_FOUND_MAINTENANCE : SC_FOUND_MISCONFIGURED,
 			    "%s; this lasts until sc-seal succeeds, run: " SC_CMD "%s" SC_CMD_END,

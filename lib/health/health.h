@@ -45,7 +45,7 @@ const char *sc_problem_word(enum sc_problem problem);
 enum sc_health_level { SC_HEALTH_OK, SC_HEALTH_WARNING, SC_HEALTH_CRITICAL };
 const char *sc_health_level_word(enum sc_health_level level); /* "ok", "warning" or "critical" */
 
-/* How a problem refers to the outages and losses that sc-log info lists. */
+/* How a problem refers to details elsewhere, such as the outages and losses that sc-log info lists. */
 enum sc_health_wording {
 	SC_WORDING_RELEASED,
 	SC_WORDING_COMMAND_LAST,

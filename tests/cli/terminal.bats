@@ -115,6 +115,18 @@ age='[0-9hms]+'
 	show 0 check 'my log'
 }
 
+@test "a log that was recreated beside its archive shows the remedy of sc-seal" {
+	rows t
+	sc-seal t --archive A --force
+	rm -r t
+	rows t 2
+	run ! sc-seal t --archive A
+	show 2 check --levels t
+	commands | sh -e
+	same <(sc-log read --payload t) <(seq 5 && seq 2)
+	show 0 check t
+}
+
 @test "the command in the error of a failed capture has its own line, until another error replaces it" {
 	feed text 1
 	rows t
@@ -133,6 +145,7 @@ age='[0-9hms]+'
 
 	head -c 3000000 /dev/urandom | base64 | sc-log append -q --create --wrap d/t
 	sc-seal d --force --table
+	sc-seal d --keep-local 1B
 	head -c 3000000 /dev/zero >d/t/refused.jsonl
 	show 0 info d
 	shown=$(awk '$1 == "t" && $4 == "MiB" { print int($3 * 1024) }' screen)
