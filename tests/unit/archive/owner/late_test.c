@@ -462,7 +462,20 @@ TEST(names_that_are_not_ours)
 
 		copy_file(shelved("log.json"), shelved(names[i]));
 		now = archive_now();
-		CHECK(memcmp(&before, &now, sizeof(now)) == 0);
+		CHECK(now.epoch == before.epoch);
+		CHECK(now.first_offset == before.first_offset);
+		CHECK(now.last_offset == before.last_offset);
+		CHECK(now.next_offset == before.next_offset);
+		CHECK(now.segments == before.segments);
+		CHECK(now.file_bytes == before.file_bytes);
+		CHECK(now.late == before.late);
+		CHECK(now.shipped == before.shipped);
+		CHECK(now.shipped_bytes == before.shipped_bytes);
+		CHECK(now.lost_tail == before.lost_tail);
+		CHECK(now.lost_ownership == before.lost_ownership);
+		CHECK(now.observed == before.observed);
+		CHECK(now.floor == before.floor);
+		CHECK(now.common_next == before.common_next);
 		same_rows(log_path, 1);
 	}
 	CHECK_OK(work_on(log_path, &seal_push), &err);
