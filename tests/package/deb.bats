@@ -1,6 +1,6 @@
 # The Debian packages: lintian, the units, and installation, use and removal in a minimal Debian root.
 # shellcheck disable=SC2154 # container.bash sets init and upgraded
-# run: limit 2400
+# run: limit 1800
 
 load ../lib/common
 load container
