@@ -12,7 +12,7 @@
 #     released  tests/released/*.bats           compatibility with earlier releases
 #     examples  examples/*.sh                   each in an empty folder, the programs in PATH; one test each
 #     package   tests/package/*.bats            the Debian packages and the README's commands
-#     interop   tests/interop/*.bats            after tests/interop/setup.sh
+#     interop   tests/interop/*.bats            after tests/interop/setup.sh, for the sets in each file's "# setup:" line
 #     fault     tests/fault/*.bats, tests/fault/*_test.sh, $SC_BUILD/fault/*_test
 #     streams   tests/streams/*_test.sh         sc-streams over HTTP
 #     model     tests/model/*_test.sh           random sequences of an operator's commands
@@ -74,7 +74,7 @@ tiers=$all_tiers
 column=plain
 previous=${SC_PREVIOUS:-ec17ee64}
 case_text=
-declare -a skips=()
+declare -a skips=() sets=()
 declare -A queued=() omitted_of=()
 pattern= # the NAME of the current SUITE/NAME
 matched=
@@ -106,6 +106,19 @@ repeats_previous() { # NAME SOURCE
 	mapfile -t helpers < <(sed -En 's|^load ([a-z0-9_-]+)$|tests/cli/\1.bash|p' "$2")
 	! grep -qE 'SC_ROOT|/man/|/examples/' "$2" "${helpers[@]}" &&
 		cmp -s <(grep -vE '^(#|$)' "$2") <(grep -vE '^(#|$)' "$work/previous/$2")
+}
+
+# Queue the installation of the third-party programs that a file uses.
+require_sets() { # SOURCE
+	local -a own
+
+	if ! read -ra own < <(sed -n 's/^# setup: //p' "$1"); then
+		echo "$1: add a line '# setup: SET...' with the sets of tests/interop/setup.sh that it uses, or '# setup: none'" >&2
+		exit 65
+	fi
+	[[ ${own[*]} != none ]] || return 0
+	sets+=("${own[@]}")
+	job interop setup 1800 setup tests/interop/setup.sh tests/interop/setup.sh
 }
 
 # job SUITE NAME LIMIT KIND FILE SOURCE: KIND is count ("N passed, N failed"), tap, status, or setup (no test itself).
@@ -142,6 +155,7 @@ job() {
 		sed -n '1,30p' "$source" | grep -q '^[#/ *]*run: last' && alone=last
 	fi
 	queue+=("$suite|$name|${SC_TEST_LIMIT_S:-$limit}|$kind|$alone|$file")
+	[[ $source != tests/interop/*.bats ]] || require_sets "$source"
 }
 
 suite_unit() {
@@ -222,14 +236,10 @@ add_suite() {
 	case $1 in
 	unit) suite_unit ;;
 	seeds) suite_seeds ;;
-	cli | released | package) suite_bats "$1" 900 ;;
+	cli | released | package | interop) suite_bats "$1" 900 ;;
 	toolchain) job toolchain current 1800 count "$root/tests/toolchain.sh" tests/toolchain.sh ;;
 	examples) suite_examples ;;
 	previous) suite_previous ;;
-	interop)
-		suite_bats interop 900
-		[[ ${queue[*]} != *'interop|'* ]] || job interop setup 1800 setup tests/interop/setup.sh tests/interop/setup.sh
-		;;
 	fault) suite_fault ;;
 	streams | model) suite_scripts "$1" ;;
 	*)
@@ -260,8 +270,8 @@ launch() { # N SUITE NAME LIMIT KIND FILE
 		command+=("$file")
 		;;
 	setup)
-		command=("$root/$file")
-		[[ $tiers != quick ]] || command+=(quick)
+		mapfile -t command < <(printf '%s\n' "${sets[@]}" | sort -u)
+		command=("$root/$file" "${command[@]}")
 		;;
 	*)
 		command=("$file" ${case_text:+"$case_text"})

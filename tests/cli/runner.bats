@@ -21,6 +21,13 @@ product() {
 	printf '%s\n' '@test "value" {' "[ \$(program) = $1 ]" '}' '@test "slow (very) case" { :; }' >tests/cli/a.bats
 }
 
+# interop_file NAME SETS COMMAND: a file with one case, and a set-up that records its arguments in `installed`.
+interop_file() {
+	printf '#!/bin/sh\necho "$@" >"$SC_ROOT/installed"\n' | install -D /dev/stdin tests/interop/setup.sh
+	printf '%s\n' "# setup: $2" '@test "case" {' "$3" '}' >"tests/interop/$1.bats"
+	echo "long - long interop/$1" >>tests/tiers.txt
+}
+
 release() {
 	printf '#!/bin/sh\nprogram\n' >examples/a.sh
 	chmod +x examples/a.sh
@@ -80,6 +87,21 @@ runner() { env -i PATH="${PATH//"$BATS_LIBEXEC:"/}" SC_PREVIOUS=v1 tests/run.sh 
 	sed -i 's/= 1/= 2/' tests/cli/a.bats
 	run -1 runner previous/cli cli
 	[[ ${lines[-1]} == '3 passed, 1 failed' ]]
+}
+
+@test "a run installs only the third-party programs of its files" {
+	interop_file a 'venv node' :
+	interop_file b 's3 venv' :
+	interop_file c none :
+	run -0 runner interop/c
+	[[ ! -e installed ]]
+	run -0 runner interop/a
+	[[ $(<installed) == 'node venv' ]]
+	run -0 runner interop/a interop/b
+	[[ $(<installed) == 'node s3 venv' ]]
+	sed -i /setup:/d tests/interop/a.bats
+	run -65 runner interop/a
+	[[ $output == "tests/interop/a.bats: add a line '# setup: SET...'"* ]]
 }
 
 @test "steps continue after a failure, and all failures are listed at the end" {

@@ -2,6 +2,7 @@
 # Each rule of examples/alerts.yml fires on the metrics that the real programs export in its failure, and not on those
 # from before it. alerts.py turns the two scrapes into a test for promtool. The programs' wall clock stands still until
 # `later` moves it. alerts_test.yml checks the rules' delays and failovers on written series.
+# setup: promtool
 # shellcheck disable=SC2154 # bats, common.bash and clock.bash set the variables
 
 load ../lib/common

@@ -1,6 +1,7 @@
 # Archives on S3 servers of other people and behind a plain web server: written by sc-seal, read by sc-catchup, with what fails on the
 # way (faultproxy.py), and two machines that want the same one.
 # run: limit 300
+# setup: s3
 
 load ../lib/common
 load places

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # pyarrow reads sc-sql --format arrow; see arrow_cases.py.
+# setup: python
 # shellcheck disable=SC2154 # common.bash sets python_new
 
 load ../lib/common

@@ -1,4 +1,5 @@
 # The recipes and scripts of examples/books against mock venues (tests/books).
+# setup: venv
 
 load ../lib/common
 

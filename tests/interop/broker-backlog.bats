@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # A worker of the published wsmsg client gets every queued job. Apart from the port, both sides have their defaults.
+# setup: wsmsg
 # shellcheck disable=SC2154 # common.bash sets the variables
 
 load ../lib/common

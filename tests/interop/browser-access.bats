@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # What a page of a foreign origin can do in Chromium.
+# setup: node
 # shellcheck disable=SC2154 # common.bash sets port, url, pid and ended
 
 load ../lib/common

@@ -1,6 +1,7 @@
 # sc-capture against a feed that misbehaves in every way that feeds do. The feed is a python `websockets` server that
 # follows a script (feedserver.py) and reports what it saw: nothing that was received may be lost, and each loss of the
 # connection is told.
+# setup: venv
 
 load ../lib/common
 load clock

@@ -2,6 +2,7 @@
 #
 # It has deadlines in real time, which other tests must not use up.
 # run: alone
+# setup: seaweedfs durable
 
 load ../lib/common
 load cluster

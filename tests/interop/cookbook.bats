@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # What sc-cookbook(7) and sc-s3(7) say about curl, mosquitto, cryptofeed's files, protobuf and rclone, with the real programs.
+# setup: mosquitto rclone
 
 load ../lib/common
 load ../lib/guide

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # sc-sub --cursor-uri and the cursor_uri of streamcast's client resume from each other's object.
+# setup: s3
 # shellcheck disable=SC2154 # bats and common.bash set the variables
 
 load ../lib/common

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # sc-capture against a real feed of JSON Lines that is opened with POST: a watch of etcd.
+# setup: etcd
 
 load ../lib/common
 

@@ -1,4 +1,5 @@
 # The option files of examples/feeds and examples/books against strict mocks (feeds/), with only the address and the timers overridden.
+# setup: socketio
 
 load ../lib/common
 

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # sc-capture against the servers of graphql-sse and graphql-ws, with only what their protocols require.
+# setup: node
 
 load ../lib/common
 

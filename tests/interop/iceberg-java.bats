@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # Iceberg's Java library, the reference reader, returns a table's rows and logs no warning.
+# setup: none
 # shellcheck disable=SC2154 # bats and common.bash set the variables
 # run: limit 900
 

@@ -1,4 +1,5 @@
 # examples/c/bucket.c, linked with libsc.so, on a real MinIO: kills, a paused owner, and sharing a store with sc-streams.
+# setup: minio
 # shellcheck disable=SC2154,SC2034 # the loaded files set and use the variables
 
 load ../lib/common

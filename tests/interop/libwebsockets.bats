@@ -1,5 +1,6 @@
 # The self-test of libwebsockets chooses a parser that works, or refuses to run. tests/fault/lws_preload.c gives the
 # installed library the faults of other releases.
+# setup: venv
 
 load ../lib/common
 

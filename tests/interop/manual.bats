@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # Runs every example of -h, --help and the reference pages, each in a new directory and a network with only loopback.
 # cli/guide runs those of the guide. A new example may need a line in manual/situation.bash, or in effect() of manual/run.
+# setup: python
 
 load ../lib/common
 

@@ -1,4 +1,5 @@
 # What the guide and sc-s3(7) say about archives in a bucket, on a real MinIO, and with the system's rclone.
+# setup: minio
 # shellcheck disable=SC2154,SC2034 # the loaded files set and use the variables
 
 load ../lib/common

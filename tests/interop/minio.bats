@@ -1,4 +1,5 @@
 # Objects that decay on the single disk of a real MinIO, which then reports their checksums and withholds their bytes.
+# setup: minio
 # shellcheck disable=SC2154,SC2034 # the loaded files set and use the variables
 
 load ../lib/common

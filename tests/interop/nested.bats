@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # Nested and binary columns, and the import example, against the real streamcast packages.
+# setup: python
 # shellcheck disable=SC2154 # common.bash sets url and the python arrays
 
 load ../lib/common

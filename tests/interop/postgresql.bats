@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # The guide's loader, with a real PostgreSQL on a Unix socket. After each accident, the table must equal the log byte for byte.
+# setup: postgresql
 
 load ../lib/common
 load ../lib/guide

@@ -2,6 +2,7 @@
 # and the second one does all of its work meanwhile. One has the archive in the end, the other one is told so, and every row that was
 # there is there once. The same in a folder, and with both held: unit/archive/owner/archive_race_test.
 # run: limit 400
+# setup: s3
 
 load ../lib/common
 load places

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # Real feeds are captured whole, without a schema and with --evolve, and --infer gives their values.
 # SC_FEEDS names a directory with recorded.tar.zst, whose recordings join the small ones of tests/data.
+# setup: python
 
 load ../lib/common
 

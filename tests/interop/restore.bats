@@ -2,6 +2,7 @@
 # full speed while sc-seal --watch --ship runs, all killed, the log's folder gone, and a log made anew elsewhere. Every row that was
 # acknowledged before the last ship that ended is there, in its bytes; the old machine is refused.
 # run: limit 300
+# setup: s3
 
 load ../lib/common
 load places

@@ -1,6 +1,7 @@
 # The store room against S3 servers of other people (SeaweedFS, which checks signatures, checksums and conditions; moto), straight
 # and through a proxy that fails as networks and servers do (faultproxy.py), one call a run (storeprobe.c).
 # run: limit 600
+# setup: s3
 
 load ../lib/common
 load places

@@ -1,4 +1,5 @@
 # TLS and proxies, between sc-capture, sc-sub, sc-serve and other people's ends.
+# setup: venv
 
 load ../lib/common
 load interop

@@ -1,5 +1,6 @@
 # Sealed segments are read by other people's programs: zstd, python zstandard, a reader of the seekable format (pyzstd),
 # DuckDB; and their seek table is what the format's description says.
+# setup: python
 
 load ../lib/common
 

@@ -1,4 +1,5 @@
 # The pairing of sc-capture --standby, with thousands of faults in simulated time (tests/books/standby.py).
+# setup: venv
 
 load ../lib/common
 

@@ -1,4 +1,5 @@
 # sc-capture --standby against the broadcast of Python's websockets, through a proxy that cuts and freezes connections.
+# setup: venv
 
 load ../lib/common
 

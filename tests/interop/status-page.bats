@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # The status page of sc-serve and the example dashboard in Chromium. status-page.js has the steps.
+# setup: node
 # shellcheck disable=SC2154 # common.bash sets port and url
 
 load ../lib/common

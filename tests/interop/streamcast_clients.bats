@@ -1,5 +1,6 @@
 # Real streamcast clients against sc-serve: of 0.1.0 (protocol 1), 0.8.0 (2) and the newest (which reads 4 and 5).
 # They must subscribe, resume from their cursor, and be refused with the right word and numbers.
+# setup: python
 
 load ../lib/common
 load interop

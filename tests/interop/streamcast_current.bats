@@ -1,4 +1,5 @@
 # The current streamcast client against an sc-serve with the default protocol.
+# setup: python
 # shellcheck disable=SC2154 # url and python_* come from common.bash
 
 load ../lib/common

@@ -1,5 +1,6 @@
 # sc-pub against real streamcast servers: 0.8.0 (where it must be asked for) and the newest. What it prints is what
 # subscribers get; a row that does not fit is refused; a release that takes no publishers, or no producers, says so.
+# setup: python
 
 load ../lib/common
 load interop

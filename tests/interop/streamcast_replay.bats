@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # sc-sub --latest and --speed against real streamcast servers, of which only the newer protocols send times.
+# setup: python
 # shellcheck disable=SC2154 # common.bash sets url, ended and the interpreters
 
 load ../lib/common

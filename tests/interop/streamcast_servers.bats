@@ -1,5 +1,6 @@
 # sc-sub against real streamcast servers: 0.1.0 (protocol 1, binary pairs), 0.8.0 (2) and the newest (4, triples).
 # It must read both, resume across its own death and theirs, and give each refusal its own status.
+# setup: python
 
 load ../lib/common
 load interop

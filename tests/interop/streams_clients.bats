@@ -3,6 +3,7 @@
 # for sc-streams as well is asked of both. Its offsets count 5 bytes for a request where ours count 4 for a message; so of a page of it only
 # the last line has an offset.
 # run: limit 600
+# setup: durable
 
 load ../lib/common
 

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # With default settings on both sides, third-party readers get every message of sc-streams once.
+# setup: durable
 # shellcheck disable=SC2154 # common.bash sets port and ended
 
 load ../lib/common

@@ -1,6 +1,7 @@
 # sc-streams and the official Durable Streams packages: their suite, their client, and their reference
 # server, on which our own tests of the protocol must find what is known to be at fault there.
 # run: limit 600
+# setup: durable
 
 load ../lib/common
 

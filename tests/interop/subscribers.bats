@@ -1,5 +1,6 @@
 # Plain WebSocket clients of other people subscribe to sc-serve: python websockets, npm ws, wscat, and a browser (both
 # WebSocket and server-sent events). All must get the lines of the log, byte for byte.
+# setup: venv node
 
 load ../lib/common
 load interop

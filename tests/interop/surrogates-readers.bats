@@ -1,4 +1,5 @@
 # Readers that refuse an unpaired surrogate escape get \ufffd in its place.
+# setup: python
 
 load ../lib/common
 

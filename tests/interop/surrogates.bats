@@ -1,4 +1,5 @@
 # An unpaired surrogate escape, which JavaScript writes for truncated text, costs no row and hides none.
+# setup: venv
 
 load ../lib/common
 

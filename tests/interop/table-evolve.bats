@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # pyiceberg and ClickHouse read old and new rows under the same names; see table_evolve.py.
+# setup: clickhouse
 # shellcheck disable=SC2154 # common.bash sets the variables
 
 load ../lib/common

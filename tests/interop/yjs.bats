@@ -1,4 +1,5 @@
 # The official Yjs server on sc-streams, both with default settings.
+# setup: yjs
 # shellcheck disable=SC2154 # common.bash sets port and ended
 
 load ../lib/common
