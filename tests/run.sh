@@ -17,10 +17,11 @@
 #     streams   tests/streams/*_test.sh         sc-streams over HTTP
 #     model     tests/model/*_test.sh           random sequences of an operator's commands
 #     toolchain tests/toolchain.sh              current gcc, libcurl, libjq and libwebsockets
-#     previous  the cli and examples suites of the last release (or of SC_PREVIOUS), from git history
+#     previous  cli, examples and interop/feeds of the last release (or of SC_PREVIOUS), from git history;
+#               previous/upgraded is its feed tests again with today's recipes, if those have changed
 # "all" (no argument) is all but "previous"; SUITE/NAME runs the files of a suite whose
 # name contains NAME. SC_BUILD is the build folder (build; build/asan for a sanitized one).
-# After "previous", the cli suite omits the cases that it would only repeat.
+# After "previous", cli and interop/feeds omit the cases that they would only repeat.
 # --case runs only the cases whose name contains TEXT, in files that have cases: bats, C and Python tests.
 # SC_TEST_LIMIT_S replaces the time limits of files and cases. SC_FAILED_LIST is a file to which the failures are appended.
 # --skip omits the files that SUITE/NAME would select.
@@ -37,7 +38,8 @@ shopt -s globstar extglob
 root=$(cd "$(dirname "$0")/.." && pwd)
 cd "$root" || exit 70
 SC_BUILD=$(realpath -m "${SC_BUILD:-build}")
-export SC_BUILD SC_ROOT=$root
+SC_INTEROP=$(realpath -m "${SC_INTEROP:-build/interop}")
+export SC_BUILD SC_INTEROP SC_ROOT=$root
 export SC_DUCKDB=${SC_DUCKDB:-$SC_BUILD/lib/sc/libduckdb.so} # unit tests are not beside the programs
 export SC_SLATEDB=${SC_SLATEDB:-$SC_BUILD/lib/sc/libslatedb_uniffi.so}
 export ASAN_OPTIONS=${ASAN_OPTIONS:-abort_on_error=0:detect_leaks=1:strict_string_checks=1:detect_stack_use_after_return=1}
@@ -97,15 +99,31 @@ trap 'exit 143' TERM
 source tests/lib/tiers.bash
 tiers_load
 
-# Whether this run also has the last release's copy of a cli file, with the same code. A file that reads the manual or the
-# examples tests something else there.
-repeats_previous() { # NAME SOURCE
-	local -a helpers
+code_of() { grep -hvE '^(#|$)' "$@"; }
 
-	[[ -v omitted_of[previous/cli/$1] ]] || return 1
-	mapfile -t helpers < <(sed -En 's|^load ([a-z0-9_-]+)$|tests/cli/\1.bash|p' "$2")
-	! grep -qE 'SC_ROOT|/man/|/examples/' "$2" "${helpers[@]}" &&
-		cmp -s <(grep -vE '^(#|$)' "$2") <(grep -vE '^(#|$)' "$work/previous/$2")
+# Whether the recipes of TREE equal today's, apart from comments.
+has_current_recipes() { # TREE
+	cmp -s <(code_of examples/{feeds,books}/*.options) <(code_of "$1"/examples/{feeds,books}/*.options)
+}
+
+# Print the job of this run that has the last release's copy of a file, with the same code and input. A cli file that reads the
+# manual or the examples tests something else there.
+twin_of() { # SUITE/NAME SOURCE
+	local -a helpers
+	local tree=previous
+
+	[[ -v omitted_of[previous/$1] ]] || return 1
+	case $1 in
+	cli/*)
+		mapfile -t helpers < <(sed -En 's|^load ([a-z0-9_-]+)$|tests/cli/\1.bash|p' "$2")
+		! grep -qE 'SC_ROOT|/man/|/examples/' "$2" "${helpers[@]}"
+		;;
+	interop/feeds)
+		[[ ! -v omitted_of[previous/upgraded/$1] ]] || tree=previous/upgraded
+		has_current_recipes "$work/$tree" && diff -rq -x __pycache__ {.,"$work/$tree"}/tests/interop/feeds >/dev/null
+		;;
+	*) false ;;
+	esac && cmp -s <(code_of "$2") <(code_of "$work/$tree/$2") && echo "$tree/$1"
 }
 
 # Queue the installation of the third-party programs that a file uses.
@@ -124,7 +142,7 @@ require_sets() { # SOURCE
 # job SUITE NAME LIMIT KIND FILE SOURCE: KIND is count ("N passed, N failed"), tap, status, or setup (no test itself).
 declare -a queue=()
 job() {
-	local suite=$1 name=$2 limit=$3 kind=$4 file=$5 source=$6 alone=- own skip omitted=
+	local suite=$1 name=$2 limit=$3 kind=$4 file=$5 source=$6 alone=- own skip twin omitted=
 
 	if [[ $name == *"$pattern"* ]]; then
 		matched=1
@@ -134,7 +152,7 @@ job() {
 	[[ -z ${queued[$suite/$name]-} ]] || return 0
 	queued[$suite/$name]=1
 	if [[ $suite == previous ]]; then
-		tiers_select "$tiers" previous "$name" "$source" || return 0
+		tiers_select "$tiers" previous "${name#upgraded/}" "$source" || return 0
 		[[ $kind != tap ]] || omitted+=$(python3 -B tests/released/accept.py --endless "$previous" "$source") || exit 65
 	elif [[ $kind != setup ]]; then
 		tiers_select "$tiers" "$column" "$suite/$name" "$source" || return 0
@@ -142,8 +160,8 @@ job() {
 	for skip in "${skips[@]}"; do
 		[[ $suite/$name != "${skip%%/*}"/*"${skip#*/}"* ]] || return 0
 	done
-	if [[ $suite == cli ]] && repeats_previous "$name" "$source"; then
-		omitted+=$(cases_of "$source" | grep -vxF -e "${omitted_of[previous/cli/$name]}")
+	if twin=$(twin_of "$suite/$name" "$source"); then
+		omitted+=$(cases_of "$source" | grep -vxF -e "${omitted_of[$twin]}")
 		cases_of "$source" | grep -qvxF -e "$omitted" || return 0
 	fi
 	omitted_of[$suite/$name]=$omitted
@@ -155,7 +173,7 @@ job() {
 		sed -n '1,30p' "$source" | grep -q '^[#/ *]*run: last' && alone=last
 	fi
 	queue+=("$suite|$name|${SC_TEST_LIMIT_S:-$limit}|$kind|$alone|$file")
-	[[ $source != tests/interop/*.bats ]] || require_sets "$source"
+	[[ $source != *tests/interop/*.bats ]] || require_sets "tests/interop/${source##*/}"
 }
 
 suite_unit() {
@@ -198,7 +216,7 @@ suite_examples() {
 }
 
 suite_previous() {
-	local file
+	local file name
 
 	[[ -d $work/previous ]] || tests/released/checkout.sh "$previous" "$work/previous" || exit
 	for file in "$work"/previous/tests/cli/*.bats; do
@@ -206,6 +224,13 @@ suite_previous() {
 	done
 	for file in "$work"/previous/examples/*.sh; do
 		job previous "examples/$(basename "$file" .sh)" 900 status "$file" "$file"
+	done
+	for name in cli/capture-service interop/feeds; do
+		file=tests/$name.bats
+		[[ -f $work/previous/$file ]] || continue
+		job previous "$name" 900 tap "$work/previous/$file" "$work/previous/$file"
+		cmp -s <(code_of "$work"/previous/examples/feeds/*.options) <(code_of "$work"/previous/upgraded/examples/feeds/*.options) ||
+			job previous "upgraded/$name" 900 tap "$work/previous/upgraded/$file" "$work/previous/upgraded/$file"
 	done
 }
 
@@ -263,6 +288,7 @@ launch() { # N SUITE NAME LIMIT KIND FILE
 	local -x SC_TEST_OMIT=${omitted_of[$suite/$name]} SC_ROOT=$root
 
 	[[ $suite != previous ]] || SC_ROOT=$work/previous
+	[[ $suite/$name != previous/upgraded/* ]] || SC_ROOT+=/upgraded
 	case $kind in
 	tap)
 		command=(bats --tap --print-output-on-failure)
@@ -447,7 +473,7 @@ main() {
 		"${last[@]+"${last[@]}"}"; do
 		IFS='|' read -r suite name limit kind alone file <<<"$entry"
 		while [[ ${#pid_job[@]} -ge $jobs_max || (($alone == alone || $entry == "${last[0]-}") && ${#pid_job[@]} -gt 0) ||
-			(-n $setup_runs && $suite == @(interop|toolchain)) ]]; do
+			(-n $setup_runs && $suite/$name == @(*interop|toolchain)/*) ]]; do
 			reap
 		done
 		n=$((n + 1))

@@ -89,6 +89,28 @@ runner() { env -i PATH="${PATH//"$BATS_LIBEXEC:"/}" SC_PREVIOUS=v1 tests/run.sh 
 	[[ ${lines[-1]} == '3 passed, 1 failed' ]]
 }
 
+@test "the released feed tests run with the released recipes, and with today's if they differ" {
+	interop_file feeds venv 'grep -e --old "$SC_ROOT/examples/feeds/a.options"'
+	mkdir {examples,tests/interop}/feeds
+	touch tests/interop/feeds/mock.py examples/books/a.options
+	echo --old >examples/feeds/a.options
+	release
+	echo '# a comment' >>examples/feeds/a.options
+	run -0 runner previous/feeds interop
+	[[ ${lines[-1]} == '1 passed, 0 failed' && $(<installed) == venv ]]
+	echo --added >>examples/feeds/a.options
+	run -0 runner previous/feeds interop
+	[[ ${lines[-1]} == '2 passed, 0 failed' ]]
+	sed -i s/--old/--new/ examples/feeds/a.options tests/interop/feeds.bats
+	run -1 runner previous/feeds interop
+	[[ ${lines[-1]} == '2 passed, 1 failed' && ${lines[-2]} == *previous/upgraded/interop/feeds ]]
+	echo 'v1 upgraded/interop/feeds:3 corrected: --old was wrong' >tests/released/differences.txt
+	run -0 runner previous/feeds
+	mv examples/feeds/{a,b}.options
+	run -1 runner previous/feeds
+	[[ $output == *examples/feeds/a.options* ]]
+}
+
 @test "a run installs only the third-party programs of its files" {
 	interop_file a 'venv node' :
 	interop_file b 's3 venv' :

@@ -13,14 +13,21 @@ import sys
 from pathlib import Path
 
 DIFFERENCES = Path(__file__).with_name("differences.txt")
-PLACES = r"(?: +[\w-]+:\d+!?(?:,\d+!?)*)+"
+PLACES = r"(?: +[\w/-]+:\d+!?(?:,\d+!?)*)+"
 ENTRY = re.compile(rf"(\w+)({PLACES}) +((?:wording|corrected|superseded|test): \S.*)")
 HUNG_OR_CRASHED = re.compile(r"failed due to timeout|(got|with status) 13[2-9]$", re.MULTILINE)
+
+
+def path_of(name):
+    """The file that an entry names, relative to the directory of checkout.sh."""
+    *tree, suite, stem = (name if "/" in name else f"cli/{name}").split("/")
+    return Path(*tree, "tests", suite, f"{stem}.bats")
 
 
 def read_reasons(release, source):
     """The reason for each line of SOURCE that may fail, and the lines that never end."""
     reasons, endless = {}, []
+    checkout = source.parents[3 if source.parents[2].name == "upgraded" else 2]
     for number, line in enumerate(DIFFERENCES.read_text().splitlines(), 1):
         if not line or line.startswith("#"):
             continue
@@ -31,9 +38,9 @@ def read_reasons(release, source):
             continue
         for place in entry[2].split():
             name, stops = place.split(":")
-            if not source.with_stem(name).exists():
-                sys.exit(f"{DIFFERENCES}:{number}: {release} has no tests/cli/{name}.bats; correct or delete the entry")
-            if name != source.stem:
+            if not (checkout / path_of(name)).exists():
+                sys.exit(f"{DIFFERENCES}:{number}: {release} has no {path_of(name)}; correct or delete the entry")
+            if checkout / path_of(name) != source:
                 continue
             for stop in stops.split(","):
                 if stop.endswith("!"):
