@@ -74,7 +74,7 @@ declare -a failures=()
 all_tiers=quick,long,release
 tiers=$all_tiers
 column=plain
-previous=${SC_PREVIOUS:-ec17ee64}
+previous=${SC_PREVIOUS:-808c9b94}
 case_text=
 declare -a skips=() sets=()
 declare -A queued=() omitted_of=()

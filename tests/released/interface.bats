@@ -185,8 +185,8 @@ embed() {
 	run -1 grep -vxFf now "$samples"/*-libsc.txt
 
 	"$BATS_TEST_DIRNAME/declarations.sh" "$SC_ROOT/lib" sc/{error,log,streams}.h >now
-	# The releases between these have the headers of the first.
-	for release in bb153f6 ec17ee64; do
+	# The other releases have the headers of bb153f6.
+	for release in bb153f6 ec17ee64 808c9b94; do
 		mkdir $release
 		zstd -dc "$samples/$release-data.tar.zst" | tar -x -C $release --no-same-owner --wildcards '*include/sc/*'
 		"$BATS_TEST_DIRNAME/declarations.sh" $release/include sc/{error,log,streams}.h >released
