@@ -1,0 +1,3 @@
+#!/bin/sh
+# One switch of sc-capture --standby --log. See switch.py.
+exec python3 -B "$(dirname "$0")/switch.py" "$@"
