@@ -306,9 +306,10 @@ static void print_outage(const struct sc_outage *o)
 	char began[SC_TIME_TEXT];
 
 	sc_time_text(o->began_us, began);
-	printf("             %s at %s for %s, before offset %llu%s%s", o->kind, began,
+	printf("             %s at %s for %s, before offset %llu%s%s%s", o->kind, began,
 	       SC_DURATION(outage_ms(o)), (unsigned long long)o->next_offset,
-	       o->resumed ? " (resumed)" : "", o->reason[0] ? ": " : "");
+	       o->resumed ? " (resumed)" : "", sc_outage_is_unconfirmed(o) ? ", unconfirmed" : "",
+	       o->reason[0] ? ": " : "");
 	print_inline(stdout, o->reason, 0);
 	putchar('\n');
 }
@@ -335,14 +336,14 @@ static const char *outage_name(const char *kind)
 
 static void add_outage(struct display_table *table, const struct sc_outage *o)
 {
+	const char *replay = o->confirmed ? " (resumed)" : " (unconfirmed)";
 	char offset[DISPLAY_SIZE] = "", event[DISPLAY_SIZE];
 	const char *const cells[DISPLAY_COLUMNS_MAX] = {
 		TIME_TEXT(o->began_us), SC_DURATION(outage_ms(o)), offset, event, o->reason,
 	};
 
 	sc_u64_digits(offset, o->next_offset);
-	snprintf(event, sizeof(event), "%s%s", outage_name(o->kind),
-		 o->resumed ? " (resumed)" : "");
+	snprintf(event, sizeof(event), "%s%s", outage_name(o->kind), o->resumed ? replay : "");
 	display_table_add(table, cells);
 }
 

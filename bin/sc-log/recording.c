@@ -23,6 +23,7 @@ static void put_share(struct sc_jsonw *w, const char *key, const struct sc_share
 	sc_jsonw_i64(w, "known_ms", ms_rounded_up(share->known_us));
 	sc_jsonw_i64(w, "outage_ms", ms_rounded_up(share->outage_us));
 	sc_jsonw_i64(w, "resumed_ms", ms_rounded_up(share->resumed_us));
+	sc_jsonw_i64(w, "unconfirmed_ms", ms_rounded_up(share->unconfirmed_us));
 	sc_jsonw_end(w);
 }
 
@@ -48,6 +49,7 @@ void recording_put(struct sc_log *log, const struct sc_health *health, struct sc
 
 static void print_share(const char *label, const char *window, const struct sc_share *share)
 {
+	const int64_t bridged_us = share->resumed_us - share->unconfirmed_us;
 	char percent[SC_PERCENT_SIZE], text[256] = "";
 	struct sc_bytes details = sc_bytes_fixed(text, sizeof(text) - 1);
 
@@ -61,9 +63,12 @@ static void print_share(const char *label, const char *window, const struct sc_s
 	if (share->outage_us)
 		sc_bytes_putf(&details, ", %s missed",
 			      SC_DURATION(ms_rounded_up(share->outage_us)));
-	if (share->resumed_us)
+	if (share->unconfirmed_us)
+		sc_bytes_putf(&details, ", %s unconfirmed",
+			      SC_DURATION(ms_rounded_up(share->unconfirmed_us)));
+	if (bridged_us)
 		sc_bytes_putf(&details, ", %s bridged by resuming",
-			      SC_DURATION(ms_rounded_up(share->resumed_us)));
+			      SC_DURATION(ms_rounded_up(bridged_us)));
 	display_field(label, "%s: %s%%%s", window, sc_coverage_percent(share, percent), text);
 }
 
@@ -76,6 +81,10 @@ void recording_print(struct sc_log *log, const struct sc_health *health)
 		print_share("recorded", "last day", &coverage.day);
 		print_share("", "last 30 days", &coverage.month);
 	}
+	if (coverage.month.unconfirmed_us)
+		display_field("",
+			      "a replay was requested but not confirmed; if the feed numbers its "
+			      "messages, give sc-capture --sequence");
 	if (keeps_standby(log, health))
 		printf("capture      standby connection %s, %" PRIu64 " switch%s since its start\n",
 		       health->standby_is_ready ? "ready" : "not ready", switches,

@@ -43,7 +43,7 @@ static void measure(struct sc_share *share, struct sc_span outages, struct perio
 		    int64_t now_us)
 {
 	const int64_t from_us = MAX(known.from_us, now_us - share->window_us);
-	struct total missed = { .until_us = from_us }, all = missed;
+	struct total missed = { .until_us = from_us }, unproven = missed, all = missed;
 	struct sc_outage o;
 
 	if (from_us >= known.until_us)
@@ -58,10 +58,13 @@ static void measure(struct sc_share *share, struct sc_span outages, struct perio
 		add(&all, period);
 		if (!o.resumed)
 			add(&missed, period);
+		if (!o.resumed || !o.confirmed)
+			add(&unproven, period);
 	}
 	share->known_us = known.until_us - from_us;
 	share->outage_us = missed.length_us;
 	share->resumed_us = all.length_us - missed.length_us;
+	share->unconfirmed_us = unproven.length_us - missed.length_us;
 }
 
 struct sc_coverage sc_coverage_read(struct sc_log *log, const struct sc_health *health)
@@ -85,7 +88,7 @@ struct sc_coverage sc_coverage_read(struct sc_log *log, const struct sc_health *
 
 const char *sc_coverage_percent(const struct sc_share *share, char ret_text[SC_PERCENT_SIZE])
 {
-	const int64_t recorded_us = share->known_us - share->outage_us;
+	const int64_t recorded_us = share->known_us - share->outage_us - share->unconfirmed_us;
 	const int thousandths = (int)(recorded_us * 100000 / share->known_us);
 
 	if (thousandths % 1000)

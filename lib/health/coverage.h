@@ -1,7 +1,7 @@
 /*
  * health/coverage.h: the share of the last day and of the last 30 days that was recorded without an outage.
  *
- * Gaps count as outages, and resumed outages as recorded. Rows that were lost later are not considered.
+ * Gaps count as outages, and confirmed outages as recorded. Rows that were lost later are not considered.
  *
  * Errors    none: if the outages cannot be read, nothing is known.
  * Safety    the thread of the log's handle.
@@ -17,6 +17,7 @@ struct sc_share {
 	int64_t known_us;   /* the part of it for which outages were recorded; 0: there is no share */
 	int64_t outage_us;  /* of that part; overlapping outages count once */
 	int64_t resumed_us; /* of the rest */
+	int64_t unconfirmed_us; /* of `resumed_us` */
 };
 
 struct sc_coverage {

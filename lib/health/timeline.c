@@ -237,6 +237,8 @@ static void put_event(struct sc_jsonw *w, enum type type, const struct sc_outage
 	sc_jsonw_str(w, "reason", event->reason);
 	if (event->resumed)
 		sc_jsonw_bool(w, "resumed", true);
+	if (sc_outage_is_unconfirmed(event))
+		sc_jsonw_bool(w, "unconfirmed", true);
 	sc_jsonw_end(w);
 }
 

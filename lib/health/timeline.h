@@ -10,7 +10,7 @@
  * unknown    why the rest is not known
  * windows    for each length_ms and each of outage, gap and loss: their count, the ms that they cover,
  *            and their spans [from, until], joined where a drawing could not tell them apart
- * events     the latest of each of the three types
+ * events     the latest of each of the three types; an outage may be resumed, and then also unconfirmed
  */
 #ifndef SC_HEALTH_TIMELINE_H
 #define SC_HEALTH_TIMELINE_H

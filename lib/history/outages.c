@@ -1,6 +1,7 @@
 /* history/outages.c: see history/outages.h. */
 #include "history/outages.h"
 
+#include <stdio.h>
 #include <sys/param.h>
 #include <unistd.h>
 
@@ -57,17 +58,23 @@ static bool begins_before_end(const struct sc_outage *o, const struct sc_source 
 	return s->done && range->until_given && !ends_at_offset && o->began_us < range->until_us;
 }
 
-static void warn_of_counts(const struct sc_source *s, size_t gaps, size_t outages)
+static void warn_of_counts(const struct sc_source *s, size_t gaps, size_t outages,
+			   size_t unconfirmed)
 {
 	const char *place = sc_history_name(s->history);
+	char replays[80] = "";
 	struct sc_err warning;
 
+	if (unconfirmed)
+		snprintf(replays, sizeof(replays), ", and %zu unconfirmed replay%s", unconfirmed,
+			 unconfirmed == 1 ? "" : "s");
 	sc_err_set(&warning, SC_E_REFUSED, "messages may be missing",
-		   "its capture recorded %zu gap%s and %zu outage%s in this range", gaps,
-		   gaps == 1 ? "" : "s", outages, outages == 1 ? "" : "s");
+		   "its capture recorded %zu gap%s and %zu outage%s in this range%s", gaps,
+		   gaps == 1 ? "" : "s", outages, outages == 1 ? "" : "s", replays);
 	sc_err_on(&warning, "from log", place);
 	sc_err_field_u64(&warning, "gaps", gaps);
 	sc_err_field_u64(&warning, "outages", outages);
+	sc_err_field_u64(&warning, "unconfirmed", unconfirmed);
 	if (s->history->log)
 		sc_err_next(&warning, "list them with: sc-log info %s", SC_WORD(place));
 	else
@@ -81,7 +88,7 @@ static void warn_of_counts(const struct sc_source *s, size_t gaps, size_t outage
 static void warn_of_source(const struct sc_source *s, bool continues)
 {
 	struct sc_bytes lines = SC_OUTAGES_TEXT;
-	size_t gaps = 0, outages = 0;
+	size_t gaps = 0, outages = 0, unconfirmed = 0;
 	struct sc_outage o;
 	struct sc_err err;
 
@@ -91,16 +98,18 @@ static void warn_of_source(const struct sc_source *s, bool continues)
 		const bool is_inside = ends_after_start(&o, s, continues) &&
 				       begins_before_end(&o, s);
 
-		if (!is_inside || o.resumed || sc_outage_precedes_log(&o))
+		if (!is_inside || o.confirmed || sc_outage_precedes_log(&o))
 			continue;
 		if (sc_outage_is_gap(&o))
 			gaps++;
+		else if (o.resumed)
+			unconfirmed++;
 		else
 			outages++;
 	}
 	sc_bytes_done(&lines);
-	if (gaps || outages)
-		warn_of_counts(s, gaps, outages);
+	if (gaps || outages || unconfirmed)
+		warn_of_counts(s, gaps, outages, unconfirmed);
 }
 
 void sc_history_warn_of_outages(const struct sc_replay *replay, bool continues)

@@ -87,13 +87,39 @@ share() { "${with_clock[@]}" sc-log info --json "$1" | jq -e ".recorded | debug 
 	has warnings 'damaged lines'
 }
 
-@test "a resumed outage is listed as such, and causes no warning" {
+@test "a resumed outage is listed as such, and causes a warning until it is confirmed" {
 	seq 3 | sc-log append -q --create t
 	add_outage t disconnect 1700000000000000 1700000001000000 '"next_offset":2,"resumed":true'
-	sc-log info t | grep -F 'before offset 2 (resumed)'
+	sc-log info t | grep -F 'before offset 2 (resumed), unconfirmed'
+	script -qec 'sc-log info t' /dev/null </dev/null | grep -F '(unconfirmed)'
+	counts '0 gaps and 0 outages' t
+	has warnings 'and 1 unconfirmed replay;'
+	sc-catchup --contiguous --json t 2>&1 >/dev/null | jq -e '.outages == 0 and .unconfirmed == 1'
+	add_outage t disconnect 1700000000000000 1700000001000000 '"next_offset":2,"last_offset":2,"resumed":true,"confirmed":true'
+	sc-log info t | grep 'before offset 2 (resumed)$'
 	counts '' t
 	add_outage t reset 1700000000000000 1700000002000000 '"next_offset":2'
 	counts '1 gap and 0 outages' t
+}
+
+@test "the revisions of an outage read as one in any order, and hide no gap or other outage" {
+	local began=1700000000000000 revision='"next_offset":2,"last_offset":2,"resumed":true' order
+
+	seq 3 | sc-log append -q --create t
+	add_outage t disconnect $began $((began + 20)) '"next_offset":2,"resumed":true'
+	add_outage t gap $began $((began + 10)) '"next_offset":3'
+	add_outage t disconnect $began $((began + 30)) "$revision"
+	add_outage t gap $((began + 5)) $((began + 25)) '"next_offset":2'
+	add_outage t disconnect $began $((began + 31)) "$revision"',"confirmed":true'
+	add_outage t disconnect $began $((began + 50)) "$revision"',"confirmed":true'
+	add_outage t disconnect $began $((began + 40)) '"next_offset":3'
+	add_outage t disconnect $began $((began + 60)) '"next_offset":3,"last_offset":3'
+	cp t/outages.jsonl written
+	for order in cat tac sort; do
+		"$order" written >t/outages.jsonl
+		sc-log info --json t | jq -e '[.outages[] | [.kind, .ended[-3:], .confirmed]] | sort | debug ==
+			[["disconnect", "50Z", true], ["disconnect", "60Z", null], ["gap", "10Z", null], ["gap", "25Z", null]]'
+	done
 }
 
 @test "the recorded share counts each missed moment once, and is never rounded up" {
@@ -101,12 +127,17 @@ share() { "${with_clock[@]}" sc-log info --json "$1" | jq -e ".recorded | debug 
 
 	start_capture
 	skip_hours 10
-	share t '.last_day == {percent: 100, known_ms: 36000000, outage_ms: 0, resumed_ms: 0}'
+	share t '.last_day == {percent: 100, known_ms: 36000000, outage_ms: 0, resumed_ms: 0, unconfirmed_ms: 0}'
 	add_outage t gap $((now_us + hour_us)) $((now_us + hour_us)) '"next_offset":2'
 	share t '.last_day.percent == 99.999'
 	add_outage t disconnect $((now_us + hour_us)) $((now_us + 3 * hour_us)) '"next_offset":2'
 	add_outage t gap $((now_us + 2 * hour_us)) $((now_us + 4 * hour_us)) '"next_offset":2'
 	add_outage t disconnect $((now_us + 3 * hour_us)) $((now_us + 5 * hour_us)) '"next_offset":2,"resumed":true'
+	"${with_clock[@]}" sc-log info t |
+		grep -x 'recorded     last day: 60% of the 10h on record, 3h missed, 1h unconfirmed'
+	share t '.last_day | .outage_ms == 10800000 and .resumed_ms == 3600000 and .unconfirmed_ms == 3600000'
+	"${with_clock[@]}" sc-log check --levels t
+	add_outage t disconnect $((now_us + 3 * hour_us)) $((now_us + 5 * hour_us)) '"next_offset":2,"last_offset":2,"resumed":true,"confirmed":true'
 	"${with_clock[@]}" sc-log info t |
 		grep -x 'recorded     last day: 70% of the 10h on record, 3h missed, 1h bridged by resuming'
 	skip_hours 17

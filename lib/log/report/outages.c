@@ -25,10 +25,12 @@
 
 struct entry {
 	int64_t began_us, ended_us;
+	int64_t order_us; /* a gap is listed after the outage that it precedes by 1 us */
 	uint64_t next_offset, last_offset;
 	uint64_t dropped_first; /* of a loss in that state, or 0 */
 	bool merged, is_loss;
-	struct sc_span line; /* empty if it has to be formatted again */
+	bool is_start, is_disconnect; /* if it is also `merged`, it is a revision */
+	struct sc_span line;          /* empty if it has to be formatted again */
 };
 
 struct entries {
@@ -62,6 +64,8 @@ int sc_outage_put(const struct sc_outage *o, struct sc_bytes *out)
 		sc_jsonw_str(&w, "reason", o->reason);
 	if (o->resumed)
 		sc_jsonw_bool(&w, "resumed", true);
+	if (o->confirmed)
+		sc_jsonw_bool(&w, "confirmed", true);
 	if (w.error)
 		return w.error;
 	return sc_bytes_putf(out, "%s\n", check_of(sc_span_skip(sc_bytes_span(out), start), check));
@@ -138,6 +142,7 @@ bool sc_outage_parse(struct sc_span line, struct sc_outage *ret_outage)
 	sc_json_get_u64(&root, "next_offset", &o.next_offset);
 	sc_json_get_u64(&root, "last_offset", &o.last_offset);
 	o.resumed = sc_json_get_true(&root, "resumed");
+	o.confirmed = sc_json_get_true(&root, "confirmed");
 	if (sc_json_get(&root, "key", &key))
 		o.key = key.text;
 	*ret_outage = o;
@@ -156,6 +161,11 @@ bool sc_outages_next(struct sc_span *lines, struct sc_outage *ret_outage)
 bool sc_outage_is_gap(const struct sc_outage *o)
 {
 	return !strcmp(o->kind, "gap") || !strcmp(o->kind, "reset");
+}
+
+bool sc_outage_is_unconfirmed(const struct sc_outage *o)
+{
+	return o->resumed && !o->confirmed;
 }
 
 bool sc_outage_precedes_log(const struct sc_outage *o)
@@ -186,12 +196,15 @@ static int read_entries(struct sc_span text, struct entries *list)
 		else
 			list->items[list->count++] = (struct entry){
 				.began_us = o.began_us,
+				.order_us = o.began_us + !strcmp(o.kind, "gap"),
 				.ended_us = o.ended_us ? o.ended_us : INT64_MAX,
 				.next_offset = o.next_offset,
 				.last_offset = MAX(o.last_offset, o.next_offset),
 				.dropped_first = first_dropped(&o),
 				.merged = o.last_offset != 0,
 				.is_loss = !strcmp(o.kind, SC_LOSS_KIND),
+				.is_start = !strcmp(o.kind, "start"),
+				.is_disconnect = !strcmp(o.kind, "disconnect"),
 				.line = line,
 			};
 	}
@@ -203,8 +216,8 @@ static int by_time(const void *a, const void *b)
 {
 	const struct entry *x = a, *y = b;
 
-	if (x->began_us != y->began_us)
-		return x->began_us < y->began_us ? -1 : 1;
+	if (x->order_us != y->order_us)
+		return x->order_us < y->order_us ? -1 : 1;
 	if (x->merged != y->merged)
 		return x->merged ? -1 : 1;
 	if (x->ended_us != y->ended_us)
@@ -212,17 +225,48 @@ static int by_time(const void *a, const void *b)
 	return sc_span_compare(&x->line, &y->line);
 }
 
-static bool covers(const struct entry *earlier, const struct entry *e)
+/* The lines of one outage are neighbours, whatever else began with it. */
+static int by_outage(const void *a, const void *b)
 {
-	return sc_span_equal(earlier->line, e->line) ||
-	       (earlier->merged && !e->is_loss && e->ended_us <= earlier->ended_us &&
-		e->next_offset >= earlier->next_offset && e->last_offset <= earlier->last_offset);
+	const struct entry *x = a, *y = b;
+
+	if (x->next_offset != y->next_offset)
+		return x->next_offset < y->next_offset ? -1 : 1;
+	if (x->is_start != y->is_start)
+		return x->is_start ? -1 : 1;
+	if (x->is_disconnect != y->is_disconnect)
+		return x->is_disconnect ? -1 : 1;
+	return by_time(a, b);
 }
 
-static void drop_covered(struct entries *list)
+static bool spans(const struct entry *earlier, const struct entry *e)
+{
+	return earlier->merged && !e->is_loss && e->ended_us <= earlier->ended_us &&
+	       e->next_offset >= earlier->next_offset && e->last_offset <= earlier->last_offset;
+}
+
+static bool revises(const struct entry *earlier, const struct entry *e)
+{
+	const bool is_same_kind = (earlier->is_start && e->is_start) ||
+				  (earlier->is_disconnect && e->is_disconnect);
+
+	return is_same_kind && earlier->began_us == e->began_us && spans(earlier, e);
+}
+
+/* A revision may count as recorded, so it must not hide a gap or another outage. */
+static bool includes(const struct entry *earlier, const struct entry *e)
+{
+	return sc_span_equal(earlier->line, e->line) ||
+	       (!earlier->is_start && !earlier->is_disconnect && spans(earlier, e));
+}
+
+static void drop_covered(struct entries *list, int (*order)(const void *, const void *),
+			 bool (*covers)(const struct entry *earlier, const struct entry *e))
 {
 	size_t kept = 0;
 
+	if (list->count)
+		qsort(list->items, list->count, sizeof(*list->items), order);
 	for (size_t i = 0; i < list->count; i++)
 		if (!kept || !covers(&list->items[kept - 1], &list->items[i]))
 			list->items[kept++] = list->items[i];
@@ -264,7 +308,7 @@ static void merge_near(struct entries *list, int64_t distance_us, size_t target)
 			list->items[kept++] = *e;
 			continue;
 		}
-		*last = (struct entry){ .began_us = last->began_us,
+		*last = (struct entry){ .began_us = MIN(last->began_us, e->began_us),
 					.ended_us = MAX(last->ended_us, e->ended_us),
 					.next_offset = MIN(last->next_offset, e->next_offset),
 					.last_offset = MAX(last->last_offset, e->last_offset),
@@ -304,9 +348,8 @@ int sc_outages_normalize(struct sc_bytes *text, struct sc_err *err)
 	struct entries list = { .count = 0 };
 	int damaged = read_entries(sc_bytes_span(text), &list), rc = damaged;
 
-	if (list.count)
-		qsort(list.items, list.count, sizeof(*list.items), by_time);
-	drop_covered(&list);
+	drop_covered(&list, by_outage, revises);
+	drop_covered(&list, by_time, includes);
 	drop_extended(&list);
 	bound(&list);
 	for (size_t i = 0; rc >= 0 && i < list.count; i++)

@@ -5,6 +5,9 @@
  * The file is bounded by merging neighbours into one outage that covers both: it may then overstate an
  * outage, but never hides one.
  *
+ * A start or disconnect is revised by another line with its beginning and offset, which also has
+ * last_offset. The revision that ends last replaces the others.
+ *
  * Units     times in us since 1970 UTC.
  * Errors    as base/file.h.
  * Safety    the thread of the log's handle, in any number of processes.
@@ -29,7 +32,8 @@ struct sc_outage {
 	uint64_t last_offset; /* if it is merged: the same for the last of its parts; otherwise 0 */
 	struct sc_span key;   /* of a gap, as JSON; may be empty */
 	char reason[200];
-	bool resumed; /* the next connection asked the feed to continue after a stored row */
+	bool resumed;   /* the next connection asked the feed to continue after a stored row */
+	bool confirmed; /* and its messages showed that the feed did */
 };
 
 /* Appends a line with its LF. */
@@ -40,6 +44,8 @@ bool sc_outage_parse(struct sc_span line, struct sc_outage *ret_outage);
 bool sc_outages_next(struct sc_span *lines, struct sc_outage *ret_outage);
 /* Whether the feed itself showed that messages are missing. */
 bool sc_outage_is_gap(const struct sc_outage *outage);
+/* Whether a replay was requested, and nothing shows that it came. */
+bool sc_outage_is_unconfirmed(const struct sc_outage *outage);
 /* Whether it is only the wait for a capture to start, before the log's first row. */
 bool sc_outage_precedes_log(const struct sc_outage *outage);
 /* Orders the lines of TEXT by time, without duplicates. Returns how many damaged ones it removed. */
