@@ -346,6 +346,12 @@ static bool mentions_cursor(const struct sc_capture_options *c)
 	       has_placeholder(c->data);
 }
 
+/* "${cursor}" is a variable of the shell. */
+static bool has_placeholder_in_command(const struct sc_capture_options *c)
+{
+	return has_placeholder(c->source_command) && !strstr(c->source_command, "${cursor}");
+}
+
 static int check_data(const struct sc_capture_options *c, struct sc_err *err)
 {
 	struct sc_span url = sc_span_str(c->connection.url ? c->connection.url : "");
@@ -459,6 +465,9 @@ static int check(const struct opts *o, const struct sc_capture_options *c, struc
 		}
 	if (!c->resume.program && !c->resume.start && mentions_cursor(c))
 		sc_say(SC_WARNING, "{cursor} is sent unchanged; add --resume to replace it");
+	if (has_placeholder_in_command(c))
+		sc_say(SC_WARNING, "{cursor} is not replaced in --source-cmd; use \"$SC_CURSOR\", "
+				   "which --resume sets");
 	warn_of_unused(o, c);
 	if (check_source(c, err) < 0 || (c->standby && check_standby(c, err) < 0))
 		return err->code;

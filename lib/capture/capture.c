@@ -70,6 +70,21 @@ static void on_stored(void *arg)
 		close_connection(c);
 }
 
+static enum sc_bridge_request replay_request(const struct sc_capture *c)
+{
+	if (c->active->stream.sse.id.len)
+		return SC_BRIDGE_ASKED;
+	return c->resume.moved ? sc_feed_source_request(c->active) : SC_BRIDGE_NOT_ASKED;
+}
+
+static void on_lasted(void *arg)
+{
+	struct sc_capture *c = arg;
+
+	c->resume.bridge.is_stuck = false;
+	sc_feed_rows_flush(c);
+}
+
 void sc_feed_active_opened(struct sc_capture *c, const struct sc_client_opened *opened)
 {
 	struct sc_client_opened report = *opened;
@@ -80,13 +95,16 @@ void sc_feed_active_opened(struct sc_capture *c, const struct sc_client_opened *
 	report.number = ++c->monitor.connections;
 	sc_pipe_opened(&c->pipe, &report, NULL);
 	sc_feed_refusal_mark(c);
+	sc_bridge_opened(&c->resume.bridge, replay_request(c));
+	if (c->resume.bridge.is_stuck)
+		sc_timer_start(c->lasted_timer, c->o->connection.retry.stable_ms);
 	sc_feed_listening_opened(c);
 	sc_resume_expect_replay(&c->resume);
 	if (c->o->resume.program && c->result.lines && !c->resume.rows)
 		sc_pipe_warning(c, "--resume has found no cursor in any printed row, so there may "
 				   "be a gap; check that --map keeps the value");
 	if (c->o->resume.program && !c->active->negotiation.settled &&
-	    !sc_feed_source_sends_cursor(c->active))
+	    sc_feed_source_request(c->active) == SC_BRIDGE_NOT_ASKED)
 		sc_pipe_warning(
 			c, "--resume cannot send its cursor, so each reconnect may leave a gap; "
 			   "put {cursor} in the URL, a header, a message or --data");
@@ -155,8 +173,18 @@ static void check_session(struct sc_capture *c, const struct sc_client_ended *en
 	sc_feed_outage(c, "reset", c->listening.deaf_us, SC_SPAN(""), "the cursor was reset");
 }
 
+static void judge_replay(struct sc_capture *c, const struct sc_client_ended *ended)
+{
+	sc_timer_stop(c->lasted_timer);
+	if (ended->was_open && !c->pipe.ending)
+		sc_bridge_ended(&c->resume.bridge,
+				c->resume.moved && ended->outcome < SC_OUTCOME_LASTED);
+	sc_feed_mark(c, sc_bridge_mark(&c->resume.bridge, &c->marks));
+}
+
 enum sc_client_next sc_feed_active_ended(struct sc_capture *c, const struct sc_client_ended *ended)
 {
+	judge_replay(c, ended);
 	if (!c->pipe.ending && !matching_close_code(c, ended) &&
 	    sc_feed_standby_take_over(c, ended))
 		return SC_CLIENT_REST;
@@ -257,6 +285,8 @@ static int set_up(struct sc_capture *c, struct sc_err *err)
 	if (rc == 0)
 		rc = sc_timer_new(c->pipe.loop, on_stop, c, &c->stop_timer, err);
 	if (rc == 0)
+		rc = sc_timer_new(c->pipe.loop, on_lasted, c, &c->lasted_timer, err);
+	if (rc == 0)
 		rc = sc_feed_connection_init(c->active, c, c->o->connection.url, err);
 	c->pipe.client = c->active->client;
 	if (rc == 0 && c->o->standby)
@@ -298,6 +328,7 @@ static int run(struct sc_capture *c, struct sc_err *err)
 
 	if (rc == 0)
 		sc_feed_rows_explain(c);
+	sc_feed_rows_explain_idle(c);
 	if (c->writer) {
 		/* A script that prints a few results may well be asking for a boolean. */
 		sc_mapper_check_results(c->mapper);

@@ -188,7 +188,6 @@ struct sc_feed_listening {
 	int64_t delivered_us[2];       /* its last two rows that were no heartbeats, newest first */
 	bool has_data;                 /* some row of this run was no control message */
 	bool may_extend;               /* no data has followed the last outage yet */
-	bool is_resumed;               /* it has asked for what the last one missed */
 	int64_t deaf_us;               /* when the last outage began; 0: before this run */
 	char reason[320];              /* for it */
 	int64_t marked_us;             /* the last arrival that the ledger was told of */
@@ -232,7 +231,9 @@ struct sc_capture {
 	struct sc_mapper *mapper;
 	struct sc_timer *stop_timer, *row_timer, *first_row_timer;
 	struct sc_timer *commit_timer; /* while it runs, lines are held back from the writer */
+	struct sc_timer *lasted_timer; /* until the connection can no longer end at once */
 	struct sc_bytes lines, marks;
+	uint64_t idle_messages;           /* of this connection, since its last row */
 	uint64_t line_count;              /* of the current message, in `lines` */
 	struct sc_client_message message; /* the current one, decoded */
 	uint64_t excess_bytes;            /* of lines added since the output became full */
@@ -303,6 +304,7 @@ void sc_feed_rows_reject(struct sc_capture *c, const struct sc_err *err); /* a m
 void sc_feed_rows_flush(struct sc_capture *c); /* after a batch of messages */
 void sc_feed_rows_resume(void *arg);           /* the capture's output has space again */
 void sc_feed_rows_explain(void *arg);
+void sc_feed_rows_explain_idle(struct sc_capture *c); /* once the capture has ended */
 
 int sc_feed_connection_init(struct sc_feed_connection *c, struct sc_capture *capture,
 			    const char *url, struct sc_err *err);
@@ -333,8 +335,8 @@ int sc_feed_source_init(struct sc_feed_connection *c, struct sc_err *err);
 void sc_feed_source_done(struct sc_feed_connection *c); /* kills a running command */
 void sc_feed_source_prepare(void *connection);
 int sc_feed_source_header(void *connection, struct sc_span *line, struct sc_err *err);
-/* Whether anything on this connection can have told the feed where to resume. */
-bool sc_feed_source_sends_cursor(const struct sc_feed_connection *c);
+/* Whether this connection sends the cursor, once there is one. */
+enum sc_bridge_request sc_feed_source_request(const struct sc_feed_connection *c);
 /* 1 if the attempt continues at once, after a redirect or with another request; 0 if it is over.
  * A failure replaces the cause in ENDED, whose status and wait are changed to match. */
 int sc_feed_source_ended(struct sc_feed_connection *c, struct sc_client_ended *ended, struct sc_err *err);

@@ -50,6 +50,9 @@ static void take_event(struct sc_feed_connection *c, int rc, struct sc_span mess
 		       const struct sc_err *err)
 {
 	if (rc > 0) {
+		if (c->stream.sse.id_is_own && sc_feed_is_active(c))
+			sc_bridge_event_id(&c->capture->resume.bridge,
+					   sc_bytes_span(&c->stream.sse.id));
 		take_message(c, &(struct sc_client_message){ message, false, c->stream.piece_us });
 	} else if (rc < 0) {
 		c->stream.bad = true;

@@ -38,6 +38,7 @@ enum mark {
 	UNCHECKED = 'U',
 	STANDBY = 'S',
 	REFUSAL = 'F',
+	STUCK = 'K',
 	RECEIPT = 'R'
 };
 
@@ -157,6 +158,11 @@ int sc_mark_standby(struct sc_bytes *out, bool is_ready, uint64_t switches)
 int sc_mark_refusal(struct sc_bytes *out, bool is_refused)
 {
 	return mark_flag(out, REFUSAL, is_refused);
+}
+
+int sc_mark_stuck(struct sc_bytes *out, bool is_stuck)
+{
+	return mark_flag(out, STUCK, is_stuck);
 }
 
 int sc_mark_receipt(struct sc_bytes *out)
@@ -312,10 +318,15 @@ static int write_records(struct sc_ledger *l, struct sc_err *err)
 	return rc < 0 ? rc : sync_directory(l, err);
 }
 
-/* Readers treat it as a merged one, which replaces the line that it covers. */
-static struct sc_outage extended(struct sc_outage outage, int64_t ended_us)
+/* Readers treat it as a merged one, which replaces the lines that it covers. Of two, the longer wins. */
+static struct sc_outage revised(struct sc_outage outage, const struct sc_outage *change)
 {
-	outage.ended_us = MAX(outage.ended_us, ended_us);
+	if (strcmp(change->kind, SC_MARK_VERDICT) == 0) {
+		outage.resumed = change->resumed;
+		outage.confirmed = change->confirmed;
+		outage.ended_us += outage.last_offset != 0;
+	}
+	outage.ended_us = MAX(outage.ended_us, change->ended_us);
 	outage.last_offset = outage.next_offset;
 	return outage;
 }
@@ -325,14 +336,18 @@ static int add_outage(struct sc_ledger *l, struct sc_outage *outage, struct sc_b
 	const size_t start = lines->len;
 	struct sc_note note = { .name = SC_SPAN(SC_NOTE_OUTAGE) };
 
-	if (strcmp(outage->kind, SC_MARK_EXTENSION) == 0) {
+	if (strcmp(outage->kind, SC_MARK_EXTENSION) == 0 ||
+	    strcmp(outage->kind, SC_MARK_VERDICT) == 0) {
 		if (sc_outage_precedes_log(&l->extensible))
 			return 0;
-		*outage = extended(l->extensible, outage->ended_us);
+		*outage = revised(l->extensible, outage);
 	}
 	if (!outage->began_us)
 		outage->began_us = MIN(l->deaf_us, outage->ended_us);
 	if (sc_outage_is_gap(outage)) {
+		/* Earlier releases let a revised outage hide a gap that does not begin before it. */
+		if (!strcmp(outage->kind, "gap") && outage->began_us == l->extensible.began_us)
+			outage->began_us--;
 		l->report->status.gaps++;
 		l->report->status.gap_us = (uint64_t)outage->ended_us;
 		l->report->changed = true;
@@ -503,6 +518,10 @@ static int on_mark(void *arg, struct sc_span mark, uint64_t line, struct sc_err 
 		break;
 	case REFUSAL:
 		l->report->status.has_refusal = text.len > 0;
+		l->report->changed = true;
+		break;
+	case STUCK:
+		l->report->status.stuck_us = text.len ? (uint64_t)sc_wall_us() : 0;
 		l->report->changed = true;
 		break;
 	default:

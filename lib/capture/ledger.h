@@ -24,6 +24,7 @@ int sc_mark_arrival(struct sc_bytes *out, int64_t time_us); /* of the next rows 
 /* The ledger sets its offset. A start of 0 is the end of the previous run. */
 int sc_mark_outage(struct sc_bytes *out, const struct sc_outage *outage);
 #define SC_MARK_EXTENSION "extension" /* a kind that only moves the end of the last start or disconnect */
+#define SC_MARK_VERDICT "verdict"     /* one that only replaces its `resumed` and `confirmed` */
 int sc_mark_unmapped(struct sc_bytes *out, int64_t time_us, const char *reason,
 		     struct sc_span message, bool binary);
 /* See sc_feed_report_change. */
@@ -36,6 +37,7 @@ int sc_mark_unchecked(struct sc_bytes *out, bool unchecked);
 int sc_mark_standby(struct sc_bytes *out, bool is_ready, uint64_t switches);
 /* Whether the feed has refused one of the connection's subscriptions, while others are recorded. */
 int sc_mark_refusal(struct sc_bytes *out, bool is_refused);
+int sc_mark_stuck(struct sc_bytes *out, bool is_stuck); /* the feed seems to refuse the cursor */
 /* Counts as a receipt once everything before it is durable. */
 int sc_mark_receipt(struct sc_bytes *out);
 

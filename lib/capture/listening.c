@@ -38,6 +38,8 @@ static void mark_outage(struct sc_capture *c, const char *kind, struct sc_outage
 	sc_span_copy(outage.kind, sizeof(outage.kind), sc_span_str(kind));
 	sc_span_copy(outage.reason, sizeof(outage.reason),
 		     sc_utf8_truncate(sc_span_str(reason), sizeof(outage.reason) - 1));
+	if (!sc_outage_is_gap(&outage) && strcmp(kind, SC_MARK_EXTENSION) != 0)
+		sc_bridge_describe(&c->resume.bridge, &outage);
 	sc_feed_mark(c, sc_mark_outage(&c->marks, &outage));
 }
 
@@ -84,9 +86,9 @@ static int64_t unconfirmed_us(const struct sc_capture *c)
 static void end_outage(struct sc_capture *c)
 {
 	struct sc_feed_listening *l = &c->listening;
-	const struct sc_outage outage = { .began_us = l->deaf_us,
-					  .ended_us = MAX(l->subscribed_us, c->monitor.message_us),
-					  .resumed = l->is_resumed };
+	const struct sc_outage outage = {
+		.began_us = l->deaf_us, .ended_us = MAX(l->subscribed_us, c->monitor.message_us)
+	};
 
 	l->may_extend = l->deaf_us || !c->report.is_second;
 	if (l->may_extend)
@@ -193,8 +195,6 @@ void sc_feed_listening_opened(struct sc_capture *c)
 	if (c->active->sender.opening.len)
 		l->subscribed_us += sc_feed_sender_delay_ms(c->active) * 1000 +
 				    c->active->handshake_us;
-	l->is_resumed = c->active->stream.sse.id.len ||
-			(c->resume.moved && sc_feed_source_sends_cursor(c->active));
 	l->resumed_us = 0;
 	if (!l->thrown_out.code)
 		mark_change(c, SC_FEED_OPENED);

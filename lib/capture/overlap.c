@@ -150,7 +150,7 @@ void sc_overlap_begin(struct sc_overlap *o, long double floor)
 		sc_table_add(&o->expected, &o->entries[i]);
 	}
 	o->floor = floor;
-	o->added = false;
+	o->added = o->has_seen = false;
 	o->may_rewind = o->partial || o->rows > count;
 }
 
@@ -176,6 +176,17 @@ void sc_overlap_add_hash(struct sc_overlap *o, uint64_t hash, long double positi
 	o->hashes[o->rows++ % SC_OVERLAP_WINDOW] = hash;
 }
 
+/* A row that recurs, such as a heartbeat, does not show where the feed is. */
+static bool is_last(const struct sc_overlap *o, uint64_t hash)
+{
+	if (o->added || !o->last_is_data || hash != sc_overlap_hash(o, 0))
+		return false;
+	for (uint64_t age = 1; age < MIN(o->rows, SC_OVERLAP_WINDOW); age++)
+		if (hash == sc_overlap_hash(o, age))
+			return false;
+	return true;
+}
+
 unsigned sc_overlap_add(struct sc_overlap *o, struct sc_span row, long double position)
 {
 	const struct sc_table_entry *known;
@@ -192,7 +203,10 @@ unsigned sc_overlap_add(struct sc_overlap *o, struct sc_span row, long double po
 	o->may_rewind &= !rewound;
 	if (!known) {
 		o->added = true;
+		o->last_is_data = o->has_seen;
 		sc_overlap_add_hash(o, hash, position);
 	}
-	return (known ? SC_OVERLAP_KNOWN : 0) | (rewound ? SC_OVERLAP_REWIND : 0);
+	o->has_seen = true;
+	return (known ? SC_OVERLAP_KNOWN : 0) | (rewound ? SC_OVERLAP_REWIND : 0) |
+	       (is_last(o, hash) ? SC_OVERLAP_LAST : 0);
 }

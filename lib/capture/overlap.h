@@ -26,6 +26,8 @@ struct sc_overlap {
 	/* Private. */
 	bool added;        /* a row, on this connection */
 	bool may_rewind;
+	bool has_seen;     /* a row, on this connection, even a known one */
+	bool last_is_data; /* the newest row was not the first of its connection, as a greeting is */
 	long double floor, lowest;          /* the latter is in the window at the start of the connection */
 	uint64_t hashes[SC_OVERLAP_WINDOW]; /* two rings */
 	long double positions[SC_OVERLAP_WINDOW];
@@ -36,6 +38,7 @@ struct sc_overlap {
 enum {
 	SC_OVERLAP_KNOWN = 1,  /* drop the row */
 	SC_OVERLAP_REWIND = 2, /* the feed started before the window; once for each connection */
+	SC_OVERLAP_LAST = 4,   /* it is the newest row, is like no other, and precedes all new ones */
 };
 
 void sc_overlap_done(struct sc_overlap *overlap);

@@ -94,8 +94,13 @@ static int take_row(struct sc_resume *r, struct sc_span row, struct sc_span inpu
 	found = sc_overlap_add(r->overlap, row, position);
 	if (r->live && found & SC_OVERLAP_REWIND)
 		report_rewind(r);
-	if (!(found & SC_OVERLAP_KNOWN))
+	if (found & SC_OVERLAP_KNOWN) {
+		/* A program that reads $cursor gives one even to a greeting. */
+		sc_bridge_known_row(&r->bridge, found & SC_OVERLAP_LAST && !r->program.cursor);
+	} else {
+		sc_bridge_new_row(&r->bridge, sc_bytes_span(&r->cursor), sc_bytes_span(&r->value));
 		r->rows++;
+	}
 	/* After a rewind, the last new row is an old one. */
 	moves = found & SC_OVERLAP_KNOWN ? position > r->position
 					 : effect == MOVES || !(position < r->position);

@@ -6,6 +6,7 @@
 #ifndef SC_CAPTURE_RESUME_H
 #define SC_CAPTURE_RESUME_H
 
+#include "capture/bridge.h"
 #include "capture/overlap.h"
 #include "capture/program.h"
 #include "net/ws/outcome.h"
@@ -33,6 +34,7 @@ struct sc_resume {
 	bool moved;             /* the cursor comes from a row */
 	uint64_t dropped, rewinds, resets;
 	struct sc_feed_program program;
+	struct sc_bridge bridge; /* also without a program, for event ids */
 	/* Private. */
 	const struct sc_resume_options *o;
 	struct sc_events *events;

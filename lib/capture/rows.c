@@ -29,6 +29,30 @@ static void restart_idle_timers(struct sc_capture *c)
 	restart_row_timer(c);
 }
 
+/* --idle-rows may come from a recipe, and --map from a user who does not know of it. */
+static void describe_idle(const struct sc_capture *c, const char *tried, const char *option,
+			  struct sc_err *err)
+{
+	sc_err_set(err, SC_E_UNAVAILABLE, tried, "no row was printed within %s", option);
+	if (c->idle_messages)
+		sc_err_next(err,
+			    "%llu message%s arrived in that time, so if rows are meant to be this "
+			    "rare, add --no-idle-rows",
+			    (unsigned long long)c->idle_messages, c->idle_messages == 1 ? "" : "s");
+}
+
+void sc_feed_rows_explain_idle(struct sc_capture *c)
+{
+	struct sc_err cause;
+	char line[400];
+
+	if (!c->pipe.was_idle || !c->o->idle_rows || !c->idle_messages)
+		return;
+	describe_idle(c, "stopped capturing", "--until-idle", &cause);
+	sc_err_line(&cause, line, sizeof(line));
+	sc_pipe_warning(c, line);
+}
+
 static void on_no_rows(void *arg)
 {
 	struct sc_capture *c = arg;
@@ -36,8 +60,7 @@ static void on_no_rows(void *arg)
 
 	if (sc_client_paused(c->pipe.client))
 		return;
-	sc_err_set(&cause, SC_E_UNAVAILABLE, SC_CAPTURE_DROPPED,
-		   "no row was printed within --idle");
+	describe_idle(c, SC_CAPTURE_DROPPED, "--idle", &cause);
 	c->active->needs_fresh_start = c->o->standby &&
 				       !sc_pairing_has_surplus(c->standby.pairing, 0);
 	sc_feed_connection_drop(c->active, SC_OUTCOME_BRIEF, &cause);
@@ -132,6 +155,7 @@ static int queue_lines(struct sc_capture *c, const struct sc_client_message *mes
 		rc = sc_resume_filter(&c->resume, &c->lines, &c->line_count, err);
 	if (rc < 0)
 		return rc;
+	sc_bridge_message(&c->resume.bridge, message->payload);
 	c->replayed = mapped && !c->line_count;
 	if (mapped)
 		sc_feed_listening_reach(c, c->resume.rows > tracked ? SC_OUTCOME_PROGRESSED
@@ -214,6 +238,7 @@ void sc_feed_rows_take(struct sc_capture *c, const struct sc_client_message *mes
 		c->broken = true;
 		sc_pipe_give_up(&c->pipe, &err);
 	}
+	c->idle_messages = c->line_count ? 0 : c->idle_messages + 1;
 	if (c->broken)
 		c->result.unprocessed++;
 	else if (sc_capture_count_reached(c))
@@ -233,6 +258,7 @@ void sc_feed_rows_reject(struct sc_capture *c, const struct sc_err *err)
 
 void sc_feed_rows_flush(struct sc_capture *c)
 {
+	sc_feed_mark(c, sc_bridge_mark(&c->resume.bridge, &c->marks));
 	if (c->had_activity)
 		restart_idle_timers(c);
 	c->had_activity = false;
@@ -244,6 +270,7 @@ void sc_feed_rows_expect(struct sc_capture *c)
 {
 	const bool is_first = c->monitor.connections == 1;
 
+	c->idle_messages = 0;
 	if (is_first)
 		sc_timer_start(c->first_row_timer, FIRST_ROW_MS);
 	if (c->o->idle_rows && !is_first)

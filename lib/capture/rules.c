@@ -48,6 +48,8 @@ static int reply(void *arg, struct sc_span result, struct sc_err *err)
 	if (rc <= 0)
 		return rc;
 	sc_feed_sender_send(c->rules.connection, sc_bytes_span(&c->rules.scratch), false);
+	if (c->rules.items[c->rules.running].program.cursor)
+		sc_bridge_sent_cursor(&c->resume.bridge);
 	sc_feed_standby_sent(c->rules.connection, SC_SENT_REPLY);
 	return 0;
 }

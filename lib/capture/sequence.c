@@ -116,8 +116,10 @@ static void report_gap(struct sc_capture *c, const struct baseline *old, number 
 	if (due)
 		s->warning_due_us = sc_mono_us() + WARNING_INTERVAL_US;
 	c->result.gaps++;
-	if (reconnected) /* a reconnect is itself a gap, so acting on it would never end */
+	if (reconnected) { /* a reconnect is itself a gap, so acting on it would never end */
+		sc_bridge_gap(&c->resume.bridge);
 		return;
+	}
 	if (c->o->on_gap == SC_ON_GAP_RECONNECT) {
 		sc_feed_rules_reconnect(c->active, "its sequence has a gap", SC_SPAN(""));
 		c->active->needs_fresh_start = true; /* for its snapshot */
@@ -246,6 +248,10 @@ static void advance(struct sc_capture *c, struct baseline *b, const struct posit
 	bool resumes = p->last > b->highest && !skips(p, b->highest);
 	bool catches_up = p->last > b->last && !skips(p, b->last);
 
+	/* A range that reaches further back may be a snapshot. */
+	if (resumes && b->connection != c->monitor.connections &&
+	    (p->prev != ABSENT || p->first == b->highest + 1))
+		sc_bridge_key_continued(&c->resume.bridge, c->sequence.keys.count);
 	if (p->last > b->last && !resumes && !catches_up) {
 		report_gap(c, b, p->first);
 		b->highest = p->last;
@@ -279,6 +285,8 @@ int sc_feed_sequence_check(void *capture, struct sc_span result, struct sc_err *
 	if (p.first == ABSENT)
 		p.first = p.last;
 	if (c->replayed) {
+		if (p.last > b->highest && skips(&p, b->highest))
+			sc_bridge_gap(&c->resume.bridge);
 		b->last = MAX(b->last, p.last);
 		b->highest = MAX(b->highest, p.last);
 	} else {

@@ -237,15 +237,19 @@ void sc_feed_source_prepare(void *connection)
 		sc_client_abort(c->client, &err);
 }
 
-bool sc_feed_source_sends_cursor(const struct sc_feed_connection *c)
+enum sc_bridge_request sc_feed_source_request(const struct sc_feed_connection *c)
 {
 	const struct sc_feed_source *s = &c->source;
 
-	return c->negotiation.format == SC_CLIENT_SSE || s->cursor_in_header || s->cursor_in_url ||
-	       s->cursor_in_body || c->o->url_command || c->o->send_command ||
-	       c->o->source_command || sc_template_has_cursor(sc_bytes_span(&c->sender.opening)) ||
-	       sc_feed_rules_send_cursor(c->capture) ||
-	       (c->o->heartbeat && sc_template_has_cursor(sc_span_str(c->o->heartbeat)));
+	if (c->negotiation.format == SC_CLIENT_SSE || (s->cursor_in_header && !s->anonymous) ||
+	    s->cursor_in_url || s->cursor_in_body ||
+	    sc_template_has_cursor(sc_bytes_span(&c->sender.opening)))
+		return SC_BRIDGE_ASKED;
+	if (s->cursor_in_header || c->o->url_command || c->o->send_command ||
+	    c->o->source_command || sc_feed_rules_send_cursor(c->capture) ||
+	    (c->o->heartbeat && sc_template_has_cursor(sc_span_str(c->o->heartbeat))))
+		return SC_BRIDGE_MAYBE_ASKED;
+	return SC_BRIDGE_NOT_ASKED;
 }
 
 static int redirect(struct sc_feed_connection *c, struct sc_span location, struct sc_err *err)

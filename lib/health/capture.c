@@ -16,6 +16,13 @@
 #define RESTART_OR_ACCEPT \
 	"start sc-capture again, or if the recording is over, run: " SC_CMD "rm %s/" SC_STATUS_DIR \
 	"/" SC_STATUS_CAPTURE SC_CMD_END
+#define SUBSCRIPTION_REFUSED \
+	"the feed has refused one of the capture's subscriptions; find it in the capture's error " \
+	"output, and remove or correct it"
+#define CURSOR_REFUSED \
+	"the feed seems to refuse the capture's cursor: for over a minute, every connection " \
+	"ended at once, with messages but no cursor; to continue without the missed messages, " \
+	"add --resume-reset-after 3"
 
 uint64_t sc_health_count_restart(const struct sc_status *previous)
 {
@@ -58,6 +65,11 @@ static bool has_gone_silent(const struct sc_status *c)
 	       !sc_exam_is_within(alive_us, CONNECT_MS);
 }
 
+static bool was_stuck(const struct sc_status *c, int64_t time_us)
+{
+	return c->stuck_us && (time_us - (int64_t)c->stuck_us) / 1000 > CONNECT_MS;
+}
+
 static void examine_connections(struct sc_exam *e)
 {
 	const struct sc_status *c = &e->h->capture;
@@ -65,10 +77,10 @@ static void examine_connections(struct sc_exam *e)
 	const int64_t unready_ms = c->unready_us ? sc_exam_ms_since((int64_t)c->unready_us) : 0;
 
 	e->h->standby_is_ready = c->has_standby && !c->unready_us;
+	if (was_stuck(c, sc_wall_us()))
+		sc_exam_add(e, SC_FOUND_CURSOR_REFUSED, CURSOR_REFUSED);
 	if (c->has_refusal)
-		sc_exam_add(e, SC_FOUND_SUBSCRIPTION_REFUSED,
-			    "the feed has refused one of the capture's subscriptions; find it in "
-			    "the capture's error output, and remove or correct it");
+		sc_exam_add(e, SC_FOUND_SUBSCRIPTION_REFUSED, SUBSCRIPTION_REFUSED);
 	if (is_active && unready_ms > STANDBY_MS)
 		sc_exam_add(e, SC_FOUND_NO_STANDBY,
 			    "the capture has had no ready standby connection for %s, so a "
@@ -132,6 +144,19 @@ static void examine_ended(struct sc_exam *e)
 			    SC_WORD(e->path));
 }
 
+/* A normal end repairs no refusal: the next run would get it too. */
+static void examine_stopped(struct sc_exam *e)
+{
+	const struct sc_status *c = &e->h->capture;
+
+	if (was_stuck(c, (int64_t)c->updated_us))
+		sc_exam_add(e, SC_FOUND_CURSOR_REFUSED, CURSOR_REFUSED "; then " RESTART_OR_ACCEPT,
+			    SC_WORD(e->path));
+	if (c->has_refusal)
+		sc_exam_add(e, SC_FOUND_SUBSCRIPTION_REFUSED,
+			    SUBSCRIPTION_REFUSED "; then " RESTART_OR_ACCEPT, SC_WORD(e->path));
+}
+
 static void examine_process(struct sc_exam *e, bool runs)
 {
 	examine_restarts(e, runs);
@@ -139,6 +164,8 @@ static void examine_process(struct sc_exam *e, bool runs)
 		examine_running(e);
 	else
 		examine_ended(e);
+	if (!runs && e->h->capture.end == SC_CAPTURE_STOPPED)
+		examine_stopped(e);
 	sc_exam_mark_quote(e, SC_FOUND_CAPTURE, &e->h->capture);
 }
 

@@ -26,7 +26,10 @@ static void on_drain(void *arg)
 
 static void on_idle(void *arg)
 {
-	sc_pipe_end(arg);
+	struct sc_pipe *p = arg;
+
+	p->was_idle = true;
+	sc_pipe_end(p);
 }
 
 void sc_pipe_signal(void *arg, int signo)

@@ -35,6 +35,7 @@ struct sc_pipe {
 	bool backlog;           /* lines are waiting for the sink: no intake, and no stop yet */
 	int signo;              /* the first signal; 0 = none */
 	/* It may read these. */
+	bool was_idle; /* idle_ms ended it */
 	struct sc_loop *loop;
 	struct sc_events *events;
 	struct sc_client *client; /* without sc_pipe_connect, the client sets and owns it */

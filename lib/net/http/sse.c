@@ -29,7 +29,7 @@ void sc_sse_begin(struct sc_sse *s)
 	sc_bytes_clear(&s->data);
 	s->name[0] = '\0';
 	s->has_data = s->has_id = s->after_cr = s->begun = s->told = false;
-	s->had_data = s->has_stray_lines = false;
+	s->had_data = s->has_stray_lines = s->id_is_own = false;
 }
 
 static int too_long(const struct sc_bytes *b, struct sc_err *err)
@@ -95,6 +95,7 @@ static int take_line(struct sc_sse *s, struct sc_span line, struct sc_err *err)
 		return SC_BYTES_JOIN(&s->data, line) < 0 ? too_long(&s->data, err) : 1;
 	if (line.len)
 		return line.data[0] == ':' ? 0 : take_field(s, line, err);
+	s->id_is_own = s->has_id;
 	if (s->has_id) {
 		struct sc_bytes old = s->id;
 

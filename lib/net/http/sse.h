@@ -26,6 +26,7 @@ struct sc_sse {
 	char name[SC_SSE_NAME];  /* truncated if longer */
 	bool has_data, has_id, after_cr, begun, told;
 	bool accepts_json_lines; /* set by the caller: before any data field, such a line is an event */
+	bool id_is_own;          /* the last event had an id field */
 	bool had_data;           /* in this stream */
 	bool has_stray_lines;    /* that are neither a known field nor a comment */
 };

@@ -1,0 +1,129 @@
+/* capture/bridge.c: see capture/bridge.h. */
+#include "capture/bridge.h"
+
+#include "capture/ledger.h"
+
+void sc_bridge_opened(struct sc_bridge *b, enum sc_bridge_request request)
+{
+	b->now = (struct sc_bridge_connection){ .request = request };
+}
+
+/* After a new row, the cursor is already past the outage. */
+void sc_bridge_sent_cursor(struct sc_bridge *b)
+{
+	if (b->now.request == SC_BRIDGE_MAYBE_ASKED && !b->now.has_new_cursor)
+		b->now.request = SC_BRIDGE_ASKED;
+}
+
+static bool is_empty_poll(struct sc_span message)
+{
+	return !message.len || sc_span_is(message, "{}") || sc_span_is(message, "null") ||
+	       memmem(message.data, message.len, "[]", 2);
+}
+
+void sc_bridge_message(struct sc_bridge *b, struct sc_span message)
+{
+	if (b->now.request != SC_BRIDGE_NOT_ASKED && !b->now.has_cursor && !b->now.has_content)
+		b->now.has_content = !is_empty_poll(message);
+}
+
+static bool parse_integer(struct sc_span text, int64_t *ret_number)
+{
+	if (text.len > 2 && text.data[0] == '"')
+		text = sc_span(text.data + 1, text.len - 2);
+	return sc_i64_parse(text, ret_number);
+}
+
+/* Returns whether TEXT is the next number. */
+static bool count(struct sc_bridge_counter *counter, struct sc_span text)
+{
+	const struct sc_bridge_counter former = *counter;
+
+	counter->has_last = parse_integer(text, &counter->last);
+	if (!former.has_last || !counter->has_last)
+		return false;
+	counter->has_repeated |= counter->last == former.last;
+	return !counter->has_repeated && counter->last > former.last &&
+	       counter->last - 1 == former.last;
+}
+
+void sc_bridge_event_id(struct sc_bridge *b, struct sc_span id)
+{
+	b->now.has_evidence |= count(&b->ids, id) && !b->now.has_id;
+	b->now.has_id = true;
+}
+
+void sc_bridge_new_row(struct sc_bridge *b, struct sc_span former, struct sc_span cursor)
+{
+	const bool is_first = b->now.request != SC_BRIDGE_NOT_ASKED && !b->now.has_new_cursor;
+
+	if (is_first) /* the last row may be gone from the log, or be another feed's */
+		b->cursors.has_last = parse_integer(former, &b->cursors.last);
+	b->now.has_evidence |= count(&b->cursors, cursor) && is_first;
+	b->now.has_cursor = b->now.has_new_cursor = true;
+	b->is_stuck = false;
+}
+
+void sc_bridge_known_row(struct sc_bridge *b, bool is_last_stored)
+{
+	b->now.has_evidence |= is_last_stored;
+	b->now.has_cursor = true;
+}
+
+/* One key may continue only because it was quiet. */
+void sc_bridge_key_continued(struct sc_bridge *b, size_t keys)
+{
+	b->now.continued_keys++;
+	b->now.has_evidence |= b->now.continued_keys == keys;
+}
+
+void sc_bridge_gap(struct sc_bridge *b)
+{
+	b->now.has_gap = true;
+}
+
+void sc_bridge_ended(struct sc_bridge *b, bool was_brief)
+{
+	b->is_stuck = was_brief && b->now.has_content && !b->now.has_cursor && !b->now.has_evidence;
+	if (b->is_stuck)
+		b->now.request = SC_BRIDGE_NOT_ASKED;
+}
+
+static bool is_confirmed(const struct sc_bridge_connection *now)
+{
+	return now->request != SC_BRIDGE_NOT_ASKED && now->has_evidence && !now->has_gap;
+}
+
+static bool is_resumed(const struct sc_bridge_connection *now)
+{
+	return now->request == SC_BRIDGE_ASKED || is_confirmed(now);
+}
+
+static void set_flags(struct sc_bridge_connection *now, struct sc_outage *outage)
+{
+	outage->resumed = now->marked_resumed = is_resumed(now);
+	outage->confirmed = now->marked_confirmed = is_confirmed(now);
+}
+
+void sc_bridge_describe(struct sc_bridge *b, struct sc_outage *outage)
+{
+	if (++b->now.outages == 1)
+		set_flags(&b->now, outage);
+}
+
+int sc_bridge_mark(struct sc_bridge *b, struct sc_bytes *out)
+{
+	struct sc_bridge_connection *now = &b->now;
+	int rc = b->is_stuck == b->marked_stuck ? 0 : sc_mark_stuck(out, b->is_stuck);
+
+	b->marked_stuck = b->is_stuck;
+	if (rc == 0 && now->outages == 1 &&
+	    (now->marked_resumed != is_resumed(now) ||
+	     now->marked_confirmed != is_confirmed(now))) {
+		struct sc_outage verdict = { .kind = SC_MARK_VERDICT };
+
+		set_flags(now, &verdict);
+		rc = sc_mark_outage(out, &verdict);
+	}
+	return rc;
+}
