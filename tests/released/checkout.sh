@@ -34,4 +34,4 @@ for recipe in "$tree"/upgraded/examples/feeds/*; do
 done
 
 # make prefers GNUmakefile. The release's own rules would compile its sources into SC_BUILD.
-printf 'install uninstall:\n\t@$(MAKE) -C %q -o all $@\n' "$PWD" >"$tree/GNUmakefile"
+printf 'install install-lib uninstall:\n\t@$(MAKE) -C %q -o all $@\n' "$PWD" >"$tree/GNUmakefile"
