@@ -336,14 +336,16 @@ static const char *outage_name(const char *kind)
 
 static void add_outage(struct display_table *table, const struct sc_outage *o)
 {
-	const char *replay = o->confirmed ? " (resumed)" : " (unconfirmed)";
 	char offset[DISPLAY_SIZE] = "", event[DISPLAY_SIZE];
 	const char *const cells[DISPLAY_COLUMNS_MAX] = {
 		TIME_TEXT(o->began_us), SC_DURATION(outage_ms(o)), offset, event, o->reason,
 	};
 
 	sc_u64_digits(offset, o->next_offset);
-	snprintf(event, sizeof(event), "%s%s", outage_name(o->kind), o->resumed ? replay : "");
+	snprintf(event, sizeof(event), "%s%s",
+		 sc_outage_is_unconfirmed(o) ? "Outage with an unconfirmed replay"
+					     : outage_name(o->kind),
+		 o->confirmed ? " (resumed)" : "");
 	display_table_add(table, cells);
 }
 

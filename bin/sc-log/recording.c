@@ -82,9 +82,8 @@ void recording_print(struct sc_log *log, const struct sc_health *health)
 		print_share("", "last 30 days", &coverage.month);
 	}
 	if (coverage.month.unconfirmed_us)
-		display_field("",
-			      "a replay was requested but not confirmed; if the feed numbers its "
-			      "messages, give sc-capture --sequence");
+		display_field("", "a replay was requested but not confirmed; sc-capture --sequence "
+				  "checks replays, if the feed numbers its messages");
 	if (keeps_standby(log, health))
 		printf("capture      standby connection %s, %" PRIu64 " switch%s since its start\n",
 		       health->standby_is_ready ? "ready" : "not ready", switches,

@@ -49,9 +49,10 @@ static void measure(struct sc_share *share, struct sc_span outages, struct perio
 	if (from_us >= known.until_us)
 		return;
 	while (sc_outages_next(&outages, &o)) {
+		const int64_t began_us = sc_outage_order_us(&o);
 		/* A gap between messages that arrived together has no length, but must show. */
-		const int64_t ended_us = o.ended_us ? MAX(o.ended_us, o.began_us + 1) : now_us;
-		const struct period period = { o.began_us, MIN(ended_us, known.until_us) };
+		const int64_t ended_us = o.ended_us ? MAX(o.ended_us, began_us + 1) : now_us;
+		const struct period period = { began_us, MIN(ended_us, known.until_us) };
 
 		if (sc_outage_precedes_log(&o) && o.ended_us <= from_us)
 			continue;

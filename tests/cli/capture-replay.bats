@@ -81,6 +81,10 @@ check_later() {
 	gives unconfirmed "$before" '[21,"a",2] [22,"b",5]' "$@"
 	gives unconfirmed "$before" '"hello" [30,"a",5]' "$@"
 	sc-log info --json t | jq -e 'any(.outages[]; .kind == "gap")'
+	sc-log info t | grep 'last day: .* missed'
+	gives unconfirmed "$before" '[30,"a",5]' "$@"
+	run -0 sc-log info t
+	[[ $output != *' 0ms unconfirmed'* ]]
 	gives missed '1 2' '3' --sequence numbers
 }
 

@@ -91,7 +91,7 @@ share() { "${with_clock[@]}" sc-log info --json "$1" | jq -e ".recorded | debug 
 	seq 3 | sc-log append -q --create t
 	add_outage t disconnect 1700000000000000 1700000001000000 '"next_offset":2,"resumed":true'
 	sc-log info t | grep -F 'before offset 2 (resumed), unconfirmed'
-	script -qec 'sc-log info t' /dev/null </dev/null | grep -F '(unconfirmed)'
+	script -qec 'sc-log info t' /dev/null </dev/null | grep 'Outage with an unconfirmed replay'
 	counts '0 gaps and 0 outages' t
 	has warnings 'and 1 unconfirmed replay;'
 	sc-catchup --contiguous --json t 2>&1 >/dev/null | jq -e '.outages == 0 and .unconfirmed == 1'

@@ -25,7 +25,7 @@
 
 struct entry {
 	int64_t began_us, ended_us;
-	int64_t order_us; /* a gap is listed after the outage that it precedes by 1 us */
+	int64_t order_us;
 	uint64_t next_offset, last_offset;
 	uint64_t dropped_first; /* of a loss in that state, or 0 */
 	bool merged, is_loss;
@@ -163,6 +163,11 @@ bool sc_outage_is_gap(const struct sc_outage *o)
 	return !strcmp(o->kind, "gap") || !strcmp(o->kind, "reset");
 }
 
+int64_t sc_outage_order_us(const struct sc_outage *o)
+{
+	return o->began_us + !strcmp(o->kind, "gap");
+}
+
 bool sc_outage_is_unconfirmed(const struct sc_outage *o)
 {
 	return o->resumed && !o->confirmed;
@@ -196,7 +201,7 @@ static int read_entries(struct sc_span text, struct entries *list)
 		else
 			list->items[list->count++] = (struct entry){
 				.began_us = o.began_us,
-				.order_us = o.began_us + !strcmp(o.kind, "gap"),
+				.order_us = sc_outage_order_us(&o),
 				.ended_us = o.ended_us ? o.ended_us : INT64_MAX,
 				.next_offset = o.next_offset,
 				.last_offset = MAX(o.last_offset, o.next_offset),

@@ -44,6 +44,8 @@ bool sc_outage_parse(struct sc_span line, struct sc_outage *ret_outage);
 bool sc_outages_next(struct sc_span *lines, struct sc_outage *ret_outage);
 /* Whether the feed itself showed that messages are missing. */
 bool sc_outage_is_gap(const struct sc_outage *outage);
+/* Its beginning, for sorting: the gap of a reconnect begins 1 us before its outage, but is listed after it. */
+int64_t sc_outage_order_us(const struct sc_outage *outage);
 /* Whether a replay was requested, and nothing shows that it came. */
 bool sc_outage_is_unconfirmed(const struct sc_outage *outage);
 /* Whether it is only the wait for a capture to start, before the log's first row. */
