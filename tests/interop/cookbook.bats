@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
-# What sc-cookbook(7) and sc-s3(7) say about curl, mosquitto, cryptofeed's files, protobuf and rclone, with the real programs.
-# setup: mosquitto rclone
+# What sc-cookbook(7) and sc-s3(7) say about curl, mosquitto, journalctl, cryptofeed's files, protobuf and rclone, with the real programs.
+# setup: journal mosquitto rclone
 
 load ../lib/common
 load ../lib/guide
@@ -54,6 +54,52 @@ outage_precedes() {
 		wait_for has_row "$word"
 	done
 	outage_precedes '"after\nrestart"'
+}
+
+# Puts the real programs in PATH, for a journal in the directory `journal` instead of the system's.
+use_own_journal() {
+	local libraries program
+
+	libraries=$SC_INTEROP/journal/usr/lib/$(uname -m)-linux-gnu
+	mkdir bin journal
+	for program in 'journalctl --directory journal' 'systemd-journal-remote --output journal/own.journal'; do
+		install /dev/stdin "bin/${program%% *}" <<-END
+			#!/bin/sh
+			export LD_LIBRARY_PATH='$libraries/systemd:$libraries'
+			exec '$(find "$SC_INTEROP/journal" -type f -executable -name "${program%% *}")' ${program#* } "\$@"
+		END
+	done
+	PATH=$PWD/bin:$PATH
+}
+
+write_journal() { # FIRST LAST
+	local n
+
+	for n in $(seq "$1" "$2"); do
+		printf '__REALTIME_TIMESTAMP=%s\n__MONOTONIC_TIMESTAMP=%s\n_BOOT_ID=%032d\nMESSAGE=entry %s\n\n' "${EPOCHREALTIME/[.,]/}" "$n" 1 "$n"
+	done >entries
+	systemd-journal-remote --split-mode none "$PWD/entries"
+}
+
+@test "every entry of the journal is stored once across kills" {
+	local command last
+
+	use_own_journal
+	command=$(guide print recipes.md 'The systemd journal')
+	for last in 40 80 120 160; do
+		write_journal $((last - 39)) "$last"
+		start capture sh -c "exec $command --log t"
+		wait_for has_row "entry $last"
+		stop capture KILL
+	done
+	same <(seq -f 'entry %g' 160) <(jq -r .MESSAGE rows)
+	sc-catchup t --contiguous 2>&1 >/dev/null | grep '3 outages'
+
+	write_journal 161 200
+	start capture sh -c "exec ${command/--after-cursor/--cursor} --log t"
+	wait_for has_row 'entry 200'
+	same <(seq -f 'entry %g' 200) <(jq -r .MESSAGE rows)
+	sc-log info --json t | jq -e '.outages[] | select(.kind == "start" and .next_offset == 161) | .confirmed'
 }
 
 @test "cryptofeed's files give a Binance book" {

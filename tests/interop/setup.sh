@@ -19,6 +19,9 @@
 #     autobahn   autobahn/                     PyPI: autobahn.txt; Python 2.7 from conda-forge
 #     promtool   promtool/                     PATH, or the system's apt sources, in the version that they have
 #     mosquitto  mosquitto/                    the same
+#     nchan      nchan/                        the system's apt sources: nginx and its module
+#     journal    journal/                      the same: journalctl and systemd-journal-remote
+#     ntfy       ntfy/                         conda-forge
 #     toolchain  toolchain/, libcurl-8.14.1/   conda-forge
 #     jq         jq/                           conda-forge
 #     glibc      glibc-amd64/, glibc-arm64/    conda-forge: the oldest C library that `make dist` supports
@@ -148,9 +151,9 @@ download_debs() {
 
 download_promtool() { apt-get -qq "$@" download promtool 2>/dev/null || apt-get -qq "$@" download prometheus; }
 
-# The packages that an installation would add, which include the missing libraries.
-download_mosquitto() {
-	apt-get "$@" --simulate --reinstall --no-install-recommends install mosquitto mosquitto-clients |
+# The packages that an installation of `debs` would add, which include the missing libraries.
+download_with_libraries() {
+	apt-get "$@" --simulate --reinstall --no-install-recommends install "${debs[@]}" |
 		awk '$1 == "Inst" { print $2 }' | xargs -r apt-get -qq "$@" download
 }
 
@@ -170,16 +173,14 @@ extract_promtool() (
 	fi
 )
 
-# Installing it would start a service too.
-extract_mosquitto() (
-	rm -rf "$out/mosquitto"
-	mkdir "$out/mosquitto"
-	cd "$out/mosquitto"
-	if command -v mosquitto >/dev/null && command -v mosquitto_sub >/dev/null; then
-		return
-	fi
-	if ! download_debs download_mosquitto; then
-		echo "$0: cannot download mosquitto; install it and its clients in PATH" >&2
+# extract_debs DIRECTORY PACKAGE...: installing these would start services too.
+extract_debs() (
+	debs=("${@:2}")
+	rm -rf "${out:?}/$1"
+	mkdir "$out/$1"
+	cd "$out/$1"
+	if ! download_debs download_with_libraries; then
+		echo "$0: cannot download ${debs[*]}; check the system's apt sources" >&2
 		exit 69
 	fi
 	for package in ./*.deb; do
@@ -187,6 +188,20 @@ extract_mosquitto() (
 	done
 	rm -r ./*.deb apt
 )
+
+extract_mosquitto() {
+	rm -rf "$out/mosquitto"
+	if ! command -v mosquitto >/dev/null || ! command -v mosquitto_sub >/dev/null; then
+		extract_debs mosquitto mosquitto mosquitto-clients
+	fi
+}
+
+# The module creates a system directory, and refuses nchan_message_temp_path as a duplicate. So this copy gets a relative
+# path of the same length.
+extract_nchan() {
+	extract_debs nchan nginx libnginx-mod-nchan
+	LC_ALL=C sed -i 's|/var/lib/nginx/body|nchan-message-files|' "$out/nchan/usr/lib/nginx/modules/ngx_nchan_module.so"
+}
 
 # Only the checker is kept, not the compiler or its caches.
 build_porcupine() {
@@ -249,6 +264,9 @@ install_set() {
 	autobahn) set_of autobahn "$out $(<"$here/autobahn.txt")" lay_autobahn ;;
 	promtool) set_of promtool "$(command -v promtool)" extract_promtool ;;
 	mosquitto) set_of mosquitto "$(command -v mosquitto mosquitto_sub)" extract_mosquitto ;;
+	nchan) set_of nchan "$(</etc/debian_version)" extract_nchan ;;
+	journal) set_of journal "$(</etc/debian_version)" extract_debs journal systemd libsystemd-shared systemd-journal-remote ;;
+	ntfy) conda_set ntfy --no-deps ntfy=2.21.0 ;;
 	jq) conda_set jq jq=1.8.2 ;;
 	java) set_of java "$(<"$here/java/jars.txt")" "$here/fetch-jars.sh" "$here/java/jars.txt" "$out/java" ;;
 	glibc)
@@ -267,13 +285,14 @@ install_set() {
 	*)
 		echo "$0: no set is named '$1'; use quick, venv, python, wsmsg, socketio, clickhouse, node, durable, yjs, s3," \
 			"seaweedfs, minio, porcupine, autobahn, promtool, mosquitto, toolchain, glibc, compose, rclone, etcd," \
-			"postgresql, jq or java" >&2
+			"nchan, journal, ntfy, postgresql, jq or java" >&2
 		exit 64
 		;;
 	esac
 }
 
-[[ $# -gt 0 ]] || set -- quick python socketio clickhouse durable yjs s3 minio porcupine promtool mosquitto rclone etcd postgresql
+[[ $# -gt 0 ]] || set -- quick python socketio clickhouse durable yjs s3 minio porcupine promtool mosquitto rclone etcd postgresql \
+	nchan journal ntfy
 for name in "$@"; do
 	install_set "$name"
 done

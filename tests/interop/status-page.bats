@@ -85,6 +85,16 @@ browse() { node "$SC_TESTS/interop/status-page.js" "$1" "$port"; }
 	browse restart
 }
 
+@test "a replay is listed as resumed only if it was confirmed" {
+	start feed "$SC_TESTS/cli/peer.py" text 1 next text 2 next text 9
+	wait_for test -s feed.out
+	for _ in 1 2 3; do
+		sc-capture "ws://127.0.0.1:$(head -n 1 feed.out)/?after={cursor}" --log replayed --resume . --count 1
+	done
+	serve server replayed
+	browse replays
+}
+
 @test "the example dashboard receives only the last 50 rows, by WebSocket and by events" {
 	printf '[%s,0]\n' 9007199254741{000..998} | sc-log append -q --mirror t
 	serve server t

@@ -201,6 +201,12 @@ const scenarios = {
 		assert.deepEqual(await drawn(page, '#day', 24, [11, 7]), ['outage', 'outage']);
 	},
 
+	async replays(page) {
+		await page.goto(`${home}#stream=replayed`);
+		await shows(page, '#events li', /^Resumed outage .* before offset 2$/);
+		await shows(page, '#events li', /^Unconfirmed outage .* before offset 3.*requested but not confirmed/);
+	},
+
 	async dashboard(page, pagePort) {
 		const proxy = await startProxy();
 		for (const address of [`127.0.0.1:${port}`, proxy.prefix]) {
