@@ -416,6 +416,8 @@ static enum sc_pairing_verdict blame(struct sc_pairing *p, enum sc_side side, co
 									: SC_PAIRING_STANDBY_FAILS;
 	struct standby *s = &p->standby;
 
+	if (side == SC_SIDE_STANDBY && !s->ready_us && p->now_us - e->at_us < STRAY_KEPT_US)
+		return SC_PAIRING_FINE; /* the active connection may have a backlog */
 	if (s->sides[!side].data_us < e->at_us)
 		return failure;
 	if (!s->ready_us) { /* a feed may take long to subscribe to many channels */
