@@ -326,6 +326,8 @@ static struct sc_outage revised(struct sc_outage outage, const struct sc_outage 
 		outage.confirmed = change->confirmed;
 		outage.ended_us += outage.last_offset != 0;
 	}
+	if (!outage.connected_us && change->ended_us > outage.ended_us)
+		outage.connected_us = outage.ended_us;
 	outage.ended_us = MAX(outage.ended_us, change->ended_us);
 	outage.last_offset = outage.next_offset;
 	return outage;

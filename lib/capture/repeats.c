@@ -46,7 +46,8 @@ static int read_connections(struct sc_repeats *r, struct sc_log *log, struct sc_
 	for (struct sc_span rest = sc_bytes_span(&text); rc >= 0 && r->opened_us && rest.len;)
 		if (sc_outage_parse(sc_span_split(&rest, '\n'), &outage) &&
 		    (!strcmp(outage.kind, "start") || !strcmp(outage.kind, "disconnect")))
-			r->opened_us[r->connections++] = outage.ended_us;
+			r->opened_us[r->connections++] = outage.connected_us ? outage.connected_us
+									     : outage.ended_us;
 	sc_bytes_done(&text);
 	return MIN(rc, 0);
 }

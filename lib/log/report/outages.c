@@ -58,6 +58,8 @@ int sc_outage_put(const struct sc_outage *o, struct sc_bytes *out)
 	sc_jsonw_u64(&w, "next_offset", o->next_offset);
 	if (o->last_offset)
 		sc_jsonw_u64(&w, "last_offset", o->last_offset);
+	if (o->connected_us)
+		sc_jsonw_time(&w, "connected", o->connected_us);
 	if (o->key.len)
 		sc_jsonw_raw(&w, "key", o->key);
 	if (o->reason[0])
@@ -137,6 +139,7 @@ bool sc_outage_parse(struct sc_span line, struct sc_outage *ret_outage)
 	    !get_time(&root, "began", &o.began_us))
 		return false;
 	get_time(&root, "ended", &o.ended_us);
+	get_time(&root, "connected", &o.connected_us);
 	sc_json_get_text(&root, "kind", o.kind, sizeof(o.kind));
 	sc_json_get_text(&root, "reason", o.reason, sizeof(o.reason));
 	sc_json_get_u64(&root, "next_offset", &o.next_offset);

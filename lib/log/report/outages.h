@@ -28,6 +28,7 @@ struct sc_outage {
 	char kind[16];        /* start, disconnect, gap, reset, merged, or open */
 	int64_t began_us;
 	int64_t ended_us;     /* 0 while it is open */
+	int64_t connected_us; /* if it has outlasted the next connection's first row, that row's time; or 0 */
 	uint64_t next_offset; /* of the first row after it */
 	uint64_t last_offset; /* if it is merged: the same for the last of its parts; otherwise 0 */
 	struct sc_span key;   /* of a gap, as JSON; may be empty */
