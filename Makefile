@@ -105,6 +105,7 @@ $(1): $(call objects_of,$(wildcard $(2).c $(2)/*.c)) $(LIBRARY)
 endef
 $(foreach p,$(PROGRAMS),$(eval $(call program_rule,$(OUT)/bin/$(p),bin/$(p))))
 $(foreach b,$(BENCH),$(eval $(call program_rule,$(b),tests/bench/$(notdir $(b)))))
+$(foreach i,$(INTEROP),$(eval $(call program_rule,$(i),tests/interop/$(notdir $(i)))))
 
 # Optimizing a unit test takes much longer than running it. The library that it tests keeps its flags.
 UNIT_CFLAGS ?= -O0 -U_FORTIFY_SOURCE
@@ -131,9 +132,6 @@ $(OUT)/fuzz/%: $(OUT)/obj/tests/fuzz/%.o $(OUT)/obj/tests/lib/fuzz_main.o $(LIBR
 # The same target under libFuzzer (clang): see `make fuzz`.
 $(OUT)/libfuzzer/%: $(OUT)/obj/tests/fuzz/%.o $(LIBRARY)
 	$(call link,-fsanitize=fuzzer)
-
-$(OUT)/interop-bin/%: $(OUT)/obj/tests/interop/%.o $(LIBRARY)
-	$(link)
 
 tests: $(UNITS) $(FUZZ:%=$(OUT)/fuzz/%) $(FAULTS) $(INTEROP) ## build what the tests run
 objects: $(call objects_of,$(filter-out tests/bench/peers/% tests/released/% %_preload.c,$(call below,lib bin tests,*.c)))

@@ -41,6 +41,7 @@ static void on_ending(void *arg)
 {
 	struct sc_capture *c = arg;
 
+	SC_FEED_TELL(c->active, SC_WATCH_STOP);
 	if (sc_timer_runs(c->commit_timer))
 		sc_timer_start(c->commit_timer, 0);
 	c->receipts.awaited = c->receipts.waiting.len && !c->pipe.err.code &&
@@ -85,7 +86,15 @@ static void on_lasted(void *arg)
 	sc_feed_rows_flush(c);
 }
 
-void sc_feed_active_opened(struct sc_capture *c, const struct sc_client_opened *opened)
+static void on_message(struct sc_feed_connection *from, const struct sc_client_message *message)
+{
+	if (from->o->standby)
+		sc_feed_standby_take(from, message);
+	else
+		sc_feed_rows_take(from->capture, message, true);
+}
+
+static void on_opened(struct sc_capture *c, const struct sc_client_opened *opened)
 {
 	struct sc_client_opened report = *opened;
 
@@ -131,7 +140,7 @@ static void check_final(struct sc_capture *c, const struct sc_client_ended *ende
 		c->no_content = true;
 		sc_pipe_end(&c->pipe);
 	} else if (code) {
-		if (code != 1000 && sc_feed_standby_excuses_exit(c))
+		if (code != 1000 && !c->o->exit_is_normal && sc_watch_excuses_exit(c->watch))
 			return;
 		c->result.exit_matched = true;
 		c->result.exit_close_code = code;
@@ -170,7 +179,8 @@ static void check_session(struct sc_capture *c, const struct sc_client_ended *en
 	if (rc <= 0)
 		return;
 	sc_bytes_clear(&c->active->stream.sse.id);
-	sc_feed_outage(c, "reset", c->listening.deaf_us, SC_SPAN(""), "the cursor was reset");
+	sc_feed_outage(c, "reset", sc_watch_status(c->watch)->deaf_us, SC_SPAN(""),
+		       "the cursor was reset");
 }
 
 static void judge_replay(struct sc_capture *c, const struct sc_client_ended *ended)
@@ -182,15 +192,20 @@ static void judge_replay(struct sc_capture *c, const struct sc_client_ended *end
 	sc_feed_mark(c, sc_bridge_mark(&c->resume.bridge, &c->marks));
 }
 
-enum sc_client_next sc_feed_active_ended(struct sc_capture *c, const struct sc_client_ended *ended)
+static enum sc_client_next on_ended(struct sc_feed_connection *from,
+				    const struct sc_client_ended *ended)
 {
-	judge_replay(c, ended);
-	if (!c->pipe.ending && !matching_close_code(c, ended) &&
-	    sc_feed_standby_take_over(c, ended))
+	struct sc_capture *c = from->capture;
+
+	if (sc_feed_is_active(from))
+		judge_replay(c, ended);
+	if (!sc_feed_is_active(from) ||
+	    (!matching_close_code(c, ended) && sc_watch_can_switch(c->watch))) {
+		sc_feed_standby_ended(from, ended);
 		return SC_CLIENT_REST;
+	}
 	if (!c->pipe.ending)
 		check_final(c, ended);
-	sc_feed_standby_active_failed(c);
 	sc_feed_listening_ended(c, ended);
 	if (!c->pipe.ending && ended->wait_ms >= 0)
 		check_session(c, ended);
@@ -369,9 +384,12 @@ static bool has_failed(const struct sc_capture *c, int rc)
 int sc_capture_run(const struct sc_capture_options *options, struct sc_capture_result *ret_result,
 		   struct sc_err *err)
 {
+	static const struct sc_feed_hooks hooks = { on_opened, on_message, on_ended };
 	const char *log = options->store.path;
 	struct sc_feed_connection first = { .client = NULL }, second = first;
-	struct sc_capture c = { .o = options, .active = &first, .standby.connection = &second };
+	struct sc_capture c = {
+		.o = options, .hooks = &hooks, .active = &first, .standby.connection = &second
+	};
 	int rc;
 
 	if (log)
@@ -394,6 +412,7 @@ int sc_capture_run(const struct sc_capture_options *options, struct sc_capture_r
 	sc_feed_connection_done(c.active);
 	sc_feed_standby_done(&c);
 	sc_pipe_done(&c.pipe);
+	sc_feed_watch_free(c.watch);
 	sc_feed_rules_done(&c);
 	sc_feed_sequence_done(&c);
 	sc_resume_done(&c.resume);

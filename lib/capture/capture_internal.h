@@ -8,7 +8,7 @@
  * For the capture: rows.c turns messages into output; rules.c reacts to them; sequence.c finds gaps,
  * and foreign.c shows it the rows of other writers; identity.c tells the feeds of one log apart;
  * monitor.c writes the metrics and the progress line; listening.c and receipts.c talk to the ledger
- * of --log; standby.c decides which of two connections is the active one.
+ * of --log; listening.c and standby.c carry out what capture/watch decides.
  *
  * Each `done` accepts a part that is zeroed or half initialized.
  */
@@ -20,7 +20,7 @@
 #include "base/clock.h"
 #include "capture/capture.h"
 #include "capture/ledger.h"
-#include "capture/pairing.h"
+#include "capture/watch/watch.h"
 #include "net/http/jsonl.h"
 #include "net/http/metrics_file.h"
 #include "net/http/sse.h"
@@ -128,37 +128,26 @@ struct sc_feed_connection {
 	struct sc_feed_sender sender;
 	struct sc_feed_command command;
 	struct sc_feed_refusal refusal;
-	int64_t opened_us;    /* by the monotonic clock */
-	int64_t handshake_us; /* how long that took, which is at least a round trip */
 	struct sc_timer *follow_timer;
 	struct sc_err reconnect; /* why it is to be dropped; code 0: it is not */
 	bool needs_fresh_start;  /* a new subscription must follow it, not the standby */
-	bool is_ignored;         /* it was closed as a standby, and its last messages do not count */
 };
 
-enum sc_feed_sent { SC_SENT_OPENING, SC_SENT_REPLY, SC_SENT_HEARTBEAT };
+/* From a connection to its capture. */
+struct sc_feed_hooks {
+	void (*opened)(struct sc_capture *c, const struct sc_client_opened *opened); /* the active one */
+	void (*message)(struct sc_feed_connection *from, const struct sc_client_message *message);
+	enum sc_client_next (*ended)(struct sc_feed_connection *from, const struct sc_client_ended *ended);
+};
 
-/* Its times are from the monotonic clock, unless noted. */
 struct sc_feed_standby {
-	struct sc_pairing *pairing; /* NULL without --standby */
+	void (*carry_out)(struct sc_capture *c, const struct sc_watch_action *action);
 	struct sc_feed_connection *connection;
 	struct sc_feed_program key;
-	struct sc_timer *timer;
-	int64_t clock_us;     /* up to which time has passed for the pairing */
-	int64_t started_us;   /* its present attempt, or 0 */
-	int64_t due_us;       /* the earliest next one */
-	int64_t notice_us;    /* when the active connection matched --reconnect-on, or 0 */
-	int64_t unproven_us;  /* wall clock: since when the active connection may lack a rare channel */
-	int64_t earliest_us;  /* wall clock: no row is dated before it */
-	uint64_t rows;        /* of this attempt */
-	uint64_t switches;
-	int64_t failures, evictions;
-	bool is_ready, was_ready; /* the latter at any time in this run */
-	bool is_in_doubt;         /* a former standby got data that the active connection did not */
-	bool is_refused;          /* it has matched --exit-on */
-	bool active_has_failed;   /* and has not been open since */
-	bool was_blocked;         /* the output, since the last tick */
-	bool has_warned;          /* that the messages do not pair */
+	const struct sc_err *cause; /* while the end of a connection is reported */
+	int64_t earliest_us;        /* no row is dated before it */
+	bool is_ready;
+	bool is_refused; /* it has matched --exit-on */
 };
 
 struct sc_feed_rules {
@@ -183,16 +172,12 @@ struct sc_feed_listening {
 	bool has_heard;          /* a connection of this run has ended an outage */
 	/* Why the last connection ended, unless it was healthy. The next one is then not presumed to work. */
 	struct sc_err thrown_out;
-	int64_t opened_us;             /* the last connection */
-	int64_t subscribed_us;         /* when the feed can have all its opening messages */
-	int64_t delivered_us[2];       /* its last two rows that were no heartbeats, newest first */
-	bool has_data;                 /* some row of this run was no control message */
-	bool may_extend;               /* no data has followed the last outage yet */
-	int64_t deaf_us;               /* when the last outage began; 0: before this run */
-	char reason[320];              /* for it */
-	int64_t marked_us;             /* the last arrival that the ledger was told of */
-	int64_t reading_us;            /* when the feed was last seen being read */
-	int64_t paused_us, resumed_us; /* around the last time that it was not */
+	char reason[320];  /* for the next outage */
+	int64_t opened_us; /* the last connection */
+	int64_t burst_us;
+	uint64_t burst_rows;
+	bool has_outage; /* that can be extended */
+	bool is_acting;  /* for the watch */
 	struct sc_timer *timer;
 };
 
@@ -216,6 +201,8 @@ struct sc_capture {
 	struct sc_pipe pipe; /* first */
 	const struct sc_capture_options *o;
 	struct sc_feed_connection *active; /* whose messages are recorded; `pipe` has its client */
+	const struct sc_feed_hooks *hooks;
+	struct sc_feed_watch *watch;
 	struct sc_feed_standby standby;
 	struct sc_feed_rules rules;
 	struct sc_feed_monitor monitor;
@@ -293,9 +280,6 @@ static inline void sc_capture_report_path(const struct sc_capture *c, const char
 				 p->cursor ? "uses libjq: it reads $cursor" : sc_jq_path(p->jq));
 }
 
-void sc_feed_active_opened(struct sc_capture *c, const struct sc_client_opened *opened);
-enum sc_client_next sc_feed_active_ended(struct sc_capture *c, const struct sc_client_ended *ended);
-
 int sc_feed_rows_init(struct sc_capture *c, struct sc_err *err);
 void sc_feed_rows_expect(struct sc_capture *c); /* from a new connection */
 /* IS_NEW is false if the rules have reacted to it already. */
@@ -309,27 +293,12 @@ void sc_feed_rows_explain_idle(struct sc_capture *c); /* once the capture has en
 int sc_feed_connection_init(struct sc_feed_connection *c, struct sc_capture *capture,
 			    const char *url, struct sc_err *err);
 void sc_feed_connection_done(struct sc_feed_connection *c);
-void sc_feed_connection_drop(struct sc_feed_connection *c, enum sc_outcome least,
-			     const struct sc_err *cause);
-void sc_feed_connection_obey_rules(struct sc_feed_connection *c); /* drops it if one asked for that */
 
 int sc_feed_standby_init(struct sc_capture *c, struct sc_err *err);
 void sc_feed_standby_done(struct sc_capture *c);
-/* These three are for both connections. The first may exchange their roles. */
-void sc_feed_standby_opened(struct sc_feed_connection *from);
+/* These are for both connections. If the active one has ended, the standby takes over. */
 void sc_feed_standby_take(struct sc_feed_connection *from, const struct sc_client_message *given);
-void sc_feed_standby_sent(struct sc_feed_connection *from, enum sc_feed_sent what);
-void sc_feed_standby_refused(struct sc_capture *c, const struct sc_err *why);
-void sc_feed_standby_ended(struct sc_capture *c, const struct sc_client_ended *ended);
-/* Whether FROM should outlast --reconnect-on for now, because the other connection cannot replace it. */
-bool sc_feed_standby_delays_drop(const struct sc_feed_connection *from);
-/* Whether the standby's login may be why the active connection has matched a rule for exiting. */
-bool sc_feed_standby_excuses_exit(struct sc_capture *c);
-/* The active connection has ended. If the standby does not take over, call the second. */
-bool sc_feed_standby_take_over(struct sc_capture *c, const struct sc_client_ended *ended);
-void sc_feed_standby_active_failed(struct sc_capture *c);
-/* The latest start of the outage that follows, or INT64_MAX. */
-int64_t sc_feed_standby_unproven_us(const struct sc_capture *c);
+void sc_feed_standby_ended(struct sc_feed_connection *from, const struct sc_client_ended *ended);
 
 int sc_feed_source_init(struct sc_feed_connection *c, struct sc_err *err);
 void sc_feed_source_done(struct sc_feed_connection *c); /* kills a running command */
@@ -386,6 +355,7 @@ void sc_feed_rules_react(struct sc_feed_connection *from, const struct sc_client
 uint64_t sc_feed_rules_unchecked(const struct sc_capture *c);
 /* After the current batch of messages. DETAIL may be empty. */
 void sc_feed_rules_reconnect(struct sc_feed_connection *c, const char *reason, struct sc_span detail);
+void sc_feed_rules_obey(struct sc_feed_connection *c); /* reports such a request to the watch */
 void sc_feed_rules_describe_exit(struct sc_span result, struct sc_err *err);
 void sc_feed_rules_exit(struct sc_feed_connection *from, const char *rule, const struct sc_err *why);
 bool sc_feed_rules_send_cursor(const struct sc_capture *c);
@@ -405,7 +375,9 @@ void sc_feed_sequence_done(struct sc_capture *c);
 
 /* Passes `marks` to the writer, if there is one, and empties it. RC is that of filling it. */
 void sc_feed_mark(struct sc_capture *c, int rc);
-void sc_feed_outage_between(struct sc_capture *c, int64_t began_us, int64_t ended_us, const char *reason);
+/* Completes EVENT with the side and the times, and carries out the actions. False if there were none. */
+bool sc_feed_tell(struct sc_feed_connection *from, struct sc_watch_event event);
+#define SC_FEED_TELL(from, ...) sc_feed_tell(from, (struct sc_watch_event){ .type = __VA_ARGS__ })
 /* It ends now. See sc_mark_outage. */
 void sc_feed_outage(struct sc_capture *c, const char *kind, int64_t began_us, struct sc_span key,
 		    const char *reason);

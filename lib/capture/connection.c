@@ -5,22 +5,6 @@
 
 #define REFUSED_RETRY_MS 600000
 
-/* Without a close frame, which some feeds take as the end of a resumable session. */
-void sc_feed_connection_drop(struct sc_feed_connection *c, enum sc_outcome least,
-			     const struct sc_err *cause)
-{
-	if (!sc_client_is_open(c->client))
-		return;
-	sc_client_credit(c->client, MAX(least, sc_client_outcome(c->client)));
-	sc_client_abort(c->client, cause);
-}
-
-void sc_feed_connection_obey_rules(struct sc_feed_connection *c)
-{
-	if (c->reconnect.code && !sc_feed_standby_delays_drop(c))
-		sc_feed_connection_drop(c, SC_OUTCOME_FAILED, &c->reconnect);
-}
-
 /* An event stream's retry field, limited by --retry-wait. */
 static int64_t server_wait_ms(const struct sc_feed_connection *c)
 {
@@ -29,14 +13,6 @@ static int64_t server_wait_ms(const struct sc_feed_connection *c)
 	if (!c->stream.sse.retry_ms)
 		return -1;
 	return c->stream.sse.retry_ms < ceiling_ms ? c->stream.sse.retry_ms : ceiling_ms;
-}
-
-static void take_message(struct sc_feed_connection *c, const struct sc_client_message *message)
-{
-	if (c->o->standby)
-		sc_feed_standby_take(c, message);
-	else
-		sc_feed_rows_take(c->capture, message, true);
 }
 
 static void reject(struct sc_feed_connection *c, const struct sc_err *err)
@@ -53,7 +29,8 @@ static void take_event(struct sc_feed_connection *c, int rc, struct sc_span mess
 		if (c->stream.sse.id_is_own && sc_feed_is_active(c))
 			sc_bridge_event_id(&c->capture->resume.bridge,
 					   sc_bytes_span(&c->stream.sse.id));
-		take_message(c, &(struct sc_client_message){ message, false, c->stream.piece_us });
+		c->capture->hooks->message(c, &(struct sc_client_message){ message, false,
+									   c->stream.piece_us });
 	} else if (rc < 0) {
 		c->stream.bad = true;
 		reject(c, err);
@@ -83,7 +60,7 @@ static void on_batch(void *arg)
 
 	if (sc_feed_is_active(c))
 		sc_feed_rows_flush(c->capture);
-	sc_feed_connection_obey_rules(c); /* only now, so that the rest of the batch is printed */
+	sc_feed_rules_obey(c); /* only now, so that the rest of the batch is printed */
 }
 
 /* What was held as a possible document is one message if that has proved true, and otherwise lines. */
@@ -110,7 +87,7 @@ static void on_message(void *arg, const struct sc_client_message *message)
 	struct sc_feed_connection *c = arg;
 
 	if (!sc_capture_is_http(c)) {
-		take_message(c, message);
+		c->capture->hooks->message(c, message);
 		return;
 	}
 	if (c->stream.document.len + message->payload.len > c->o->connection.message_max)
@@ -154,19 +131,24 @@ static int64_t handshake_us(const struct sc_feed_connection *c,
 static void on_opened(void *arg, const struct sc_client_opened *opened)
 {
 	struct sc_feed_connection *c = arg;
+	const int64_t round_trip_us = handshake_us(c, opened); /* or more */
+	const int64_t sending_us = sc_feed_sender_delay_ms(c) * 1000;
 
-	c->opened_us = sc_mono_us();
-	c->needs_fresh_start = c->is_ignored = false;
-	c->handshake_us = handshake_us(c, opened);
+	c->needs_fresh_start = false;
 	c->refusal = (struct sc_feed_refusal){ .timer = c->refusal.timer };
 	sc_err_clear(&c->reconnect);
 	sc_feed_negotiate_opened(c, opened->format);
 	sc_feed_stream_opened(c, opened);
 	sc_client_hold_off(c->client, server_wait_ms(c));
-	if (c->o->standby)
-		sc_feed_standby_opened(c);
+	SC_FEED_TELL(c, SC_WATCH_OPENED, /* which may exchange the roles */
+		     .opened = { .handshake_us = round_trip_us,
+				 .subscribing_us =
+					 c->sender.opening.len ? sending_us + round_trip_us : 0,
+				 .ping_us = sc_capture_is_http(c)
+						    ? 0
+						    : MAX(c->o->connection.ping_ms, 0) * 1000 });
 	if (sc_feed_is_active(c))
-		sc_feed_active_opened(c->capture, opened);
+		c->capture->hooks->opened(c->capture, opened);
 	sc_feed_sender_opened(c);
 }
 
@@ -197,16 +179,19 @@ static enum sc_client_next on_ended(void *arg, const struct sc_client_ended *end
 		report.err = &err;
 	if (sc_capture_is_http(c))
 		report.messages = c->stream.events;
-	if (!sc_feed_is_active(c)) {
-		sc_feed_standby_ended(c->capture, &report);
-		return SC_CLIENT_REST;
-	}
+	if (!sc_feed_is_active(c))
+		return c->capture->hooks->ended(c, &report);
 	if (rc < 0 && report.wait_ms < 0)
 		sc_pipe_give_up(c->pipe, &err);
 	if (was_faulty && !sc_capture_count_reached(c->capture) && !c->stream.bad)
 		reject(c, ended->err);
 	report.outcome = sc_client_outcome(c->client); /* with that line */
-	return sc_feed_active_ended(c->capture, &report);
+	return c->capture->hooks->ended(c, &report);
+}
+
+static void on_pong(void *arg, int64_t round_trip_us)
+{
+	SC_FEED_TELL(arg, SC_WATCH_PONG, .round_trip_us = round_trip_us);
 }
 
 static void on_finished(void *arg, const struct sc_err *err)
@@ -233,6 +218,7 @@ int sc_feed_connection_init(struct sc_feed_connection *c, struct sc_capture *cap
 		.opened = on_opened,
 		.message = on_message,
 		.batch = on_batch,
+		.pong = on_pong,
 		.ended = on_ended,
 		.finished = on_finished,
 		.warning = on_warning,

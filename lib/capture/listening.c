@@ -1,21 +1,16 @@
 /*
- * capture/listening.c: tells the ledger when the capture was listening, and what it has missed. That
- * follows from the outcome of each connection (net/ws/outcome.h).
+ * capture/listening.c: passes events to capture/watch, and its outages to the ledger. The health of the
+ * capture follows from the outcome of each connection (net/ws/outcome.h).
  */
 #include <stdlib.h>
 #include <sys/param.h>
 
 #include "base/peer.h"
 #include "capture/capture_internal.h"
-#include "capture/control.h"
 
 #define TICK_MS 1000
-#define BURST_US 1000           /* after data, in which further rows are not examined */
-#define PAUSE_US 2000000        /* between two ticks, shows that the feed was not being read */
-#define BACKLOG_US 5000000      /* after a pause, in which what is read may date from it */
-#define FAREWELL_US 2000000     /* before the end, in which a row may be the server's last error */
-#define SUBSCRIBING_US 10000000 /* that a feed may take from its greeting to its data */
-#define HEARD_INTERVAL_US 1000000 /* by which the outage after a kill may begin too early */
+#define BURST_US 1000 /* in which only so many rows are examined, unless they are paired */
+#define BURST_ROWS 16
 
 void sc_feed_mark(struct sc_capture *c, int rc)
 {
@@ -53,50 +48,81 @@ void sc_feed_outage(struct sc_capture *c, const char *kind, int64_t began_us, st
 	mark_outage(c, kind, outage, reason);
 }
 
-void sc_feed_outage_between(struct sc_capture *c, int64_t began_us, int64_t ended_us,
-			    const char *reason)
-{
-	const struct sc_outage outage = { .began_us = began_us, .ended_us = ended_us };
-
-	mark_outage(c, "disconnect", outage, reason);
-}
-
 static void mark_change(struct sc_capture *c, enum sc_feed_change change)
 {
 	sc_feed_mark(c, sc_mark_connection(&c->marks, change, 0, ""));
 }
 
-/* The next message may have been under way when one arrived. Earlier times are in the last outage. */
-static int64_t sent_us(const struct sc_capture *c, int64_t arrival_us)
-{
-	return MAX(arrival_us - c->active->handshake_us,
-		   MIN(c->listening.subscribed_us, sc_wall_us()));
-}
-
-/* A standby takes this long to show that a channel is missing. */
-static int64_t unconfirmed_us(const struct sc_capture *c)
-{
-	return c->standby.was_ready && !c->pipe.ending ? SC_PAIRING_GRACE_US : 0;
-}
-
-/*
- * A feed starts to deliver some time after it gets the subscription, and a greeting may precede that.
- * Before a second capture, the first one was listening.
- */
-static void end_outage(struct sc_capture *c)
+static void add_outage(struct sc_capture *c, const struct sc_watch_action *a)
 {
 	struct sc_feed_listening *l = &c->listening;
-	const struct sc_outage outage = {
-		.began_us = l->deaf_us, .ended_us = MAX(l->subscribed_us, c->monitor.message_us)
-	};
+	const struct sc_outage outage = { .began_us = a->began_us, .ended_us = a->ended_us };
 
-	l->may_extend = l->deaf_us || !c->report.is_second;
-	if (l->may_extend)
-		mark_outage(c, l->deaf_us ? "disconnect" : "start", outage, l->reason);
-	l->subscribed_us = outage.ended_us;
-	sc_feed_mark(c, sc_mark_heard(&c->marks, sent_us(c, l->opened_us)));
-	mark_change(c, SC_FEED_HEARD);
-	l->has_heard = true;
+	/* Before a second capture, the first one was listening. */
+	l->has_outage = a->began_us || !c->report.is_second;
+	if (l->has_outage)
+		mark_outage(c, a->began_us ? "disconnect" : "start", outage,
+			    a->reason ? a->reason : l->reason);
+}
+
+/* Without a close frame, which some feeds take as the end of a resumable session. */
+static void drop(struct sc_feed_connection *from, const struct sc_watch_action *a)
+{
+	const bool is_open = sc_client_is_open(from->client);
+	struct sc_err cause = { .code = SC_OK };
+
+	if (!is_open && sc_feed_is_active(from))
+		return;
+	if (a->reason)
+		sc_err_set(&cause, SC_E_UNAVAILABLE, SC_CAPTURE_DROPPED, "%s", a->reason);
+	else if (is_open)
+		cause = from->reconnect;
+	if (a->wait_ms)
+		sc_client_hold_off(from->client, a->wait_ms);
+	sc_client_credit(from->client, sc_client_outcome(from->client));
+	sc_client_abort(from->client, &cause);
+}
+
+static void carry_out(struct sc_capture *c, const struct sc_watch_action *a)
+{
+	switch (a->type) {
+	case SC_WATCH_OUTAGE:
+		add_outage(c, a);
+		break;
+	case SC_WATCH_EXTEND:
+		if (c->listening.has_outage)
+			mark_outage(c, SC_MARK_EXTENSION,
+				    (struct sc_outage){ .ended_us = a->ended_us }, "");
+		break;
+	case SC_WATCH_COMPLETE:
+		sc_feed_mark(c, sc_mark_heard(&c->marks, a->ended_us));
+		break;
+	case SC_WATCH_CLOSE:
+		drop(a->side == SC_SIDE_ACTIVE ? c->active : c->standby.connection, a);
+		break;
+	default:
+		c->standby.carry_out(c, a);
+	}
+}
+
+bool sc_feed_tell(struct sc_feed_connection *from, struct sc_watch_event event)
+{
+	struct sc_capture *c = from->capture;
+	struct sc_watch_action action;
+	bool has_acted = false;
+
+	event.side = sc_feed_is_active(from) ? SC_SIDE_ACTIVE : SC_SIDE_STANDBY;
+	event.mono_us = sc_mono_us();
+	event.wall_us = sc_wall_us();
+	event.is_blocked = sc_client_paused(c->active->client);
+	sc_watch_step(c->watch, &event);
+	if (c->listening.is_acting) /* as when a held message reaches --count */
+		return false;
+	c->listening.is_acting = true;
+	for (; sc_watch_next(c->watch, &action); has_acted = true)
+		carry_out(c, &action);
+	c->listening.is_acting = false;
+	return has_acted;
 }
 
 void sc_feed_listening_reach(struct sc_capture *c, enum sc_outcome outcome)
@@ -108,81 +134,58 @@ void sc_feed_listening_reach(struct sc_capture *c, enum sc_outcome outcome)
 		return;
 	l->outcome = outcome;
 	sc_client_credit(c->pipe.client, outcome);
-	if (sc_outcome_ends_outage(outcome) && !sc_outcome_ends_outage(before))
-		end_outage(c);
+	if (sc_outcome_ends_outage(outcome) && !sc_outcome_ends_outage(before)) {
+		SC_FEED_TELL(c->active, SC_WATCH_DELIVERS, .received_us = c->monitor.message_us);
+		mark_change(c, SC_FEED_HEARD);
+		l->has_heard = true;
+	}
 	if (sc_outcome_is_healthy(outcome) && !sc_outcome_is_healthy(before)) {
 		sc_err_clear(&l->thrown_out);
 		mark_change(c, SC_FEED_WORKS);
 	}
 }
 
-/* A greeting has ended the outage, but the data began later. After a long wait, the feed was quiet. */
-static void extend_outage(struct sc_capture *c, int64_t data_us)
-{
-	struct sc_feed_listening *l = &c->listening;
-
-	l->may_extend = false;
-	if (data_us - l->subscribed_us >= SUBSCRIBING_US)
-		return;
-	if (data_us > l->subscribed_us)
-		mark_outage(c, SC_MARK_EXTENSION, (struct sc_outage){ .ended_us = data_us }, "");
-	l->subscribed_us = data_us; /* also if earlier: the next outage may begin from here on */
-}
-
 void sc_feed_listening_queued(struct sc_capture *c, int64_t arrival_us)
 {
 	struct sc_feed_listening *l = &c->listening;
-	bool is_data;
+	struct sc_watch_message row = { .payload = c->message.payload,
+					.is_row = true,
+					.binary = c->message.binary,
+					.received_us = arrival_us };
 
-	if (!c->writer)
-		return;
-	if (l->has_data && !l->may_extend && llabs(arrival_us - l->delivered_us[0]) < BURST_US) {
-		l->delivered_us[1] = l->delivered_us[0];
-		return;
+	if (llabs(arrival_us - l->burst_us) >= BURST_US) {
+		l->burst_us = arrival_us;
+		l->burst_rows = 0;
 	}
-	is_data = !sc_control_is_likely(c->message.payload);
-	l->has_data |= is_data;
-	if (l->has_data && !is_data)
-		return;
-	if (is_data && l->may_extend)
-		extend_outage(c, arrival_us);
-	l->delivered_us[1] = l->delivered_us[0];
-	l->delivered_us[0] = arrival_us;
-	if (llabs(arrival_us - l->marked_us) < HEARD_INTERVAL_US)
-		return;
-	l->marked_us = arrival_us;
-	sc_feed_mark(c, sc_mark_heard(&c->marks, sent_us(c, arrival_us - unconfirmed_us(c))));
-}
-
-/* By the wall clock, which also runs while the machine is suspended. */
-static void note_reading(struct sc_feed_listening *l)
-{
-	const int64_t now_us = sc_wall_us();
-
-	if (now_us - l->reading_us > PAUSE_US) {
-		l->paused_us = l->reading_us;
-		l->resumed_us = now_us;
-	}
-	l->reading_us = now_us;
+	if (l->burst_rows++ < BURST_ROWS)
+		SC_FEED_TELL(c->active, SC_WATCH_MESSAGE, .message = &row);
 }
 
 static void on_tick(void *arg)
 {
 	struct sc_capture *c = arg;
 	struct sc_feed_listening *l = &c->listening;
+	const enum sc_outcome before = l->outcome;
+	bool has_marks;
 
-	if (!sc_client_paused(c->pipe.client))
-		note_reading(l);
-	if (!sc_outcome_is_healthy(l->outcome)) {
+	sc_timer_start(l->timer, c->o->standby ? SC_WATCH_TICK_MS : TICK_MS);
+	if (sc_client_is_open(c->pipe.client) && !sc_outcome_is_healthy(before))
 		sc_feed_listening_reach(c, sc_client_outcome(c->pipe.client));
-		if (!sc_timer_runs(c->commit_timer)) /* which pushes the marks */
-			sc_timer_start(c->commit_timer, 0);
-	}
-	sc_timer_start(l->timer, TICK_MS);
+	has_marks = SC_FEED_TELL(c->active, SC_WATCH_TICK) || l->outcome != before;
+	if (has_marks && !sc_timer_runs(c->commit_timer)) /* which pushes them */
+		sc_timer_start(c->commit_timer, 0);
 }
 
 int sc_feed_listening_init(struct sc_capture *c, struct sc_err *err)
 {
+	const struct sc_watch_options options = { .has_standby = c->o->standby,
+						  .has_two_hosts = c->o->standby_url != NULL,
+						  .resubscribes = c->o->on_gap ==
+								  SC_ON_GAP_RECONNECT };
+
+	c->watch = sc_feed_watch_new(&options);
+	if (!c->watch)
+		return sc_err_nomem(err, "cannot start the capture");
 	return sc_timer_new(c->pipe.loop, on_tick, c, &c->listening.timer, err);
 }
 
@@ -190,15 +193,14 @@ void sc_feed_listening_opened(struct sc_capture *c)
 {
 	struct sc_feed_listening *l = &c->listening;
 
-	l->opened_us = l->reading_us = sc_wall_us();
-	l->subscribed_us = l->opened_us;
-	if (c->active->sender.opening.len)
-		l->subscribed_us += sc_feed_sender_delay_ms(c->active) * 1000 +
-				    c->active->handshake_us;
-	l->resumed_us = 0;
+	l->opened_us = sc_wall_us();
+	l->burst_rows = 0;
 	if (!l->thrown_out.code)
 		mark_change(c, SC_FEED_OPENED);
-	if (c->writer)
+	if (c->o->standby)
+		sc_feed_mark(c, sc_mark_standby(&c->marks, false,
+						sc_watch_status(c->watch)->switches));
+	else if (c->writer)
 		sc_timer_start(l->timer, TICK_MS);
 	sc_sink_push(c->pipe.sink);
 }
@@ -209,38 +211,25 @@ void sc_feed_listening_stop(struct sc_capture *c)
 		sc_client_credit(c->pipe.client, SC_OUTCOME_BRIEF);
 }
 
-/*
- * However a connection ends, it may have been stalled since its last data. One whose end is noticed
- * just after a pause may have ended at any time in it.
- */
-static int64_t last_alive_us(struct sc_capture *c)
-{
-	struct sc_feed_listening *l = &c->listening;
-	const bool may_be_farewell = !c->pipe.ending &&
-				     sc_wall_us() - l->delivered_us[0] < FAREWELL_US;
-	const int64_t alive_us = sent_us(c, l->delivered_us[may_be_farewell] - unconfirmed_us(c));
-
-	note_reading(l);
-	return alive_us - l->resumed_us < BACKLOG_US ? MIN(alive_us, l->paused_us) : alive_us;
-}
-
 void sc_feed_listening_ended(struct sc_capture *c, const struct sc_client_ended *ended)
 {
 	struct sc_feed_listening *l = &c->listening;
 	const struct sc_err own = sc_peer_strip(ended->err);
 
-	sc_timer_stop(l->timer);
+	if (!c->o->standby)
+		sc_timer_stop(l->timer);
 	sc_feed_listening_reach(c, ended->outcome);
 	l->outcome = SC_OUTCOME_FAILED;
-	if (sc_outcome_ends_outage(ended->outcome)) {
-		l->deaf_us = MIN(last_alive_us(c), sc_feed_standby_unproven_us(c));
-		sc_feed_mark(c, sc_mark_heard(&c->marks, l->deaf_us));
-	}
+	if (ended->clean &&
+	    !ended->err->code) /* the reply to our close frame has followed all data */
+		SC_FEED_TELL(c->active, SC_WATCH_PONG);
+	SC_FEED_TELL(c->active, SC_WATCH_ENDED);
 	if (ended->was_open)
 		snprintf(l->reason, sizeof(l->reason), "%s", own.reason);
 	if (ended->was_open && ended->err->code && !sc_outcome_is_healthy(ended->outcome))
 		l->thrown_out = *ended->err;
-	sc_feed_mark(c, sc_mark_connection(&c->marks, SC_FEED_LOST, l->deaf_us, own.reason));
+	sc_feed_mark(c, sc_mark_connection(&c->marks, SC_FEED_LOST,
+					   sc_watch_status(c->watch)->deaf_us, own.reason));
 }
 
 int sc_feed_listening_check(const struct sc_capture *c, struct sc_err *err)

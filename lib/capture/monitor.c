@@ -11,6 +11,11 @@ static void put_time(struct sc_metrics *m, const char *name, const char *help, i
 	sc_metrics_sample_seconds(m, us);
 }
 
+static uint64_t switches_of(const struct sc_capture *c)
+{
+	return c->watch ? sc_watch_status(c->watch)->switches : 0;
+}
+
 static void write_file(struct sc_capture *c, bool running, bool failed)
 {
 	struct sc_feed_monitor *monitor = &c->monitor;
@@ -31,7 +36,7 @@ static void write_file(struct sc_capture *c, bool running, bool failed)
 		sc_metrics_put(&m, "standby_ready", "1 while the standby connection can take over.",
 			       running && c->standby.is_ready);
 		sc_metrics_put(&m, "standby_switches_total", "Switches to the standby connection.",
-			       c->standby.switches);
+			       switches_of(c));
 	}
 	sc_metrics_put(&m, "output_blocked", "1 while the output buffer is full.",
 		       running && sc_pipe_full(&c->pipe));
@@ -85,7 +90,7 @@ static void update_meter(void *arg)
 	const int64_t now_us = sc_mono_us();
 	const double per_s = (double)(rows - monitor->metered_rows) * 1e6 /
 			     (double)(now_us - monitor->metered_us);
-	const uint64_t switches = c->standby.switches;
+	const uint64_t switches = switches_of(c);
 	char text[160], standby[64] = "";
 
 	if (c->o->standby)

@@ -56,14 +56,12 @@ void sc_feed_rows_explain_idle(struct sc_capture *c)
 static void on_no_rows(void *arg)
 {
 	struct sc_capture *c = arg;
-	struct sc_err cause;
 
-	if (sc_client_paused(c->pipe.client))
+	if (sc_client_paused(c->pipe.client) || !sc_client_is_open(c->pipe.client))
 		return;
-	describe_idle(c, SC_CAPTURE_DROPPED, "--idle", &cause);
-	c->active->needs_fresh_start = c->o->standby &&
-				       !sc_pairing_has_surplus(c->standby.pairing, 0);
-	sc_feed_connection_drop(c->active, SC_OUTCOME_BRIEF, &cause);
+	describe_idle(c, SC_CAPTURE_DROPPED, "--idle", &c->active->reconnect);
+	sc_client_credit(c->pipe.client, SC_OUTCOME_BRIEF);
+	SC_FEED_TELL(c->active, SC_WATCH_NOTICE, .notice.is_idle = true);
 }
 
 /* Explains, once, why a connected capture has no output. Skipped messages have their own report. */
@@ -170,7 +168,7 @@ static int queue_lines(struct sc_capture *c, const struct sc_client_message *mes
 	rc = sc_sink_put(c->pipe.sink, sc_span(c->lines.data, c->lines.len), 0, err);
 	if (rc < 0)
 		return rc;
-	if (c->line_count)
+	if (c->line_count && c->writer && !c->o->standby) /* standby.c reports every message */
 		sc_feed_listening_queued(c, arrival_us(c));
 	c->result.messages += !c->replayed;
 	c->result.lines += c->line_count;

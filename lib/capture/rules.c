@@ -50,7 +50,7 @@ static int reply(void *arg, struct sc_span result, struct sc_err *err)
 	sc_feed_sender_send(c->rules.connection, sc_bytes_span(&c->rules.scratch), false);
 	if (c->rules.items[c->rules.running].program.cursor)
 		sc_bridge_sent_cursor(&c->resume.bridge);
-	sc_feed_standby_sent(c->rules.connection, SC_SENT_REPLY);
+	SC_FEED_TELL(c->rules.connection, SC_WATCH_SENT, .sent = SC_SENT_REPLY);
 	return 0;
 }
 
@@ -91,11 +91,15 @@ void sc_feed_rules_exit(struct sc_feed_connection *from, const char *rule, const
 	struct sc_capture *c = from->capture;
 
 	if (!sc_feed_is_active(from)) {
-		sc_feed_standby_refused(c, why);
-	} else if (sc_feed_standby_excuses_exit(c)) {
+		from->reconnect = *why;
+		snprintf(from->reconnect.tried, sizeof(from->reconnect.tried), SC_CAPTURE_DROPPED);
+		c->standby.is_refused = true;
+		sc_feed_rules_obey(from);
+	} else if (!c->o->exit_is_normal && sc_watch_excuses_exit(c->watch)) {
 		sc_feed_rules_reconnect(
 			from, "a message matched --exit-on as the standby logged in", SC_SPAN(""));
 		from->needs_fresh_start = true;
+		sc_feed_rules_obey(from);
 	} else if (!c->pipe.err.code) {
 		c->result.exit_matched = true;
 		c->result.exit_rule = rule;
@@ -123,6 +127,14 @@ void sc_feed_rules_reconnect(struct sc_feed_connection *c, const char *reason,
 	sc_err_set(&c->reconnect, SC_E_UNAVAILABLE, SC_CAPTURE_DROPPED, "%s", reason);
 	if (detail.len)
 		sc_peer_quote(&c->reconnect, ": %.*s", (int)detail.len, detail.data);
+}
+
+void sc_feed_rules_obey(struct sc_feed_connection *c)
+{
+	if (c->reconnect.code)
+		SC_FEED_TELL(c, SC_WATCH_NOTICE,
+			     .notice = { .is_urgent = !c->refusal.has_acceptance,
+					 .needs_fresh_start = c->needs_fresh_start });
 }
 
 static int reconnect(void *arg, struct sc_span result, struct sc_err *err)

@@ -306,7 +306,7 @@ static void send_opening(void *arg)
 		s->sent += message.len + 1;
 		s->subscribed_us = sc_mono_us();
 		send_template(c, message);
-		sc_feed_standby_sent(c, SC_SENT_OPENING);
+		SC_FEED_TELL(c, SC_WATCH_SENT, .sent = SC_SENT_OPENING);
 		if (c->o->send_delay_ms > 0) {
 			sc_timer_start(s->pace, c->o->send_delay_ms);
 			return;
@@ -347,7 +347,7 @@ static void send_heartbeat(void *arg)
 		return;
 	sc_timer_start(c->sender.heartbeat, c->sender.heartbeat_ms);
 	send_template(c, sc_span_str(c->o->heartbeat));
-	sc_feed_standby_sent(c, SC_SENT_HEARTBEAT);
+	SC_FEED_TELL(c, SC_WATCH_SENT, .sent = SC_SENT_HEARTBEAT);
 }
 
 void sc_feed_sender_set_interval(struct sc_feed_connection *c, int64_t heartbeat_ms)

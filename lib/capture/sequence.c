@@ -95,7 +95,7 @@ static void report_gap(struct sc_capture *c, const struct baseline *old, number 
 	struct sc_feed_sequence *s = &c->sequence;
 	bool reconnected = old->connection != c->monitor.connections;
 	/* Readers recognize the gap of a reconnect by its including that outage. */
-	const int64_t began_us = reconnected ? MIN(old->seen_us, c->listening.deaf_us)
+	const int64_t began_us = reconnected ? MIN(old->seen_us, sc_watch_status(c->watch)->deaf_us)
 					     : old->seen_us;
 	bool keyed = !sc_span_is(old->entry.key, "null"), due = sc_mono_us() >= s->warning_due_us;
 	char fields[KEY_BYTES_MAX + 128], text[KEY_BYTES_MAX + 128], after[24], following[24];

@@ -1,16 +1,17 @@
-"""Plays feeds on two simulated connections with faults, and compares what is recorded with what was sent.
+"""Plays feeds through capture/watch with one fault or none, and compares what is recorded with what was sent.
 
-    standby.py SIMULATOR RUNS [DIRECTORY]    with the recordings in DIRECTORY, or else with a generated feed
+    standby.py SIMULATOR SEEDS [DIRECTORY]    with the recordings in DIRECTORY, or else with generated feeds
 
-A run has five faults. Its findings are:
+Any finding fails. The simulator counts the messages that fall under a limit of sc-capture(1) apart, by the limit's name:
 
-    lost, unseen     a message is missing; an unseen one reached neither connection
-    repeated, stale  a message is recorded twice, or a snapshot after a later update
-    ...-in-outage    the same, inside a recorded outage
-    heartbeat        a constant heartbeat is missing or repeated
-    outage           an outage is recorded
-    needless-...     a connection without a fault is given up
-    stuck            no standby becomes ready, or a fault is never found
+    silent_everywhere  a channel stops on every connection
+    silent_unpaired    a channel stops before it has reached a ready standby
+    silent_numbered    a channel stops that differs from another only by a number
+    late_channel       a channel begins over ten seconds after its connection
+    recurring          a message that recurs unchanged is missed or repeated at a switch
+    left_to_sequence   with --on-gap reconnect, a channel has not begun on a standby that takes over before it is ready
+
+To see a seed's runs, pipe timed.encode() of its feed into `standbysim SEED 1 trace`.
 """
 
 import collections
@@ -22,92 +23,75 @@ import scenarios
 import timed
 from feeds import Recorded
 
-Event = collections.namedtuple("Event", "us name line")
+Run = collections.namedtuple("Run", "seed moment fault target mode counts rows")
 VENUES_WITH_CHECKSUMS = ("kraken", "okx")
-# The share of runs that may have a finding; tests/known-faults.md has the causes. Any other fails.
-LIMITS = {
-    "one": {
-        "outage": 0.16,
-        "heartbeat": 0.07,
-        "needless-close": 0.06,
-        "lost-in-outage": 0.015,
-        "unseen-in-outage": 0.008,
-        "unseen": 0.003,
-    },
-    "both": {
-        **dict.fromkeys(("outage", "heartbeat", "lost-in-outage", "unseen-in-outage"), 1),
-        **dict.fromkeys(("lost", "unseen", "repeated-in-outage", "stale-in-outage", "needless-switch"), 0.016),
-        "needless-close": 0.04,
-    },
-}
+LIMITS = ("silent_everywhere", "silent_unpaired", "silent_numbered", "late_channel", "recurring", "left_to_sequence")
+PING_MS, OPENING_MS, MINUTE_MS = 20_000, 10_000, 60_000
 
 
-def simulate(simulator, lines, mode, count):
-    """The events of each run, by seed."""
-    command = [simulator, mode, str(len(lines)), str(count)]
-    runs = collections.defaultdict(list)
-    for text in subprocess.check_output(command, input=timed.encode(lines), text=True).splitlines():
-        seed, us, name, index = text.split()
-        runs[seed].append(Event(int(us), name, lines[int(index)]))
-    return runs
-
-
-def findings(events):
-    """The first event of each way in which a run is imperfect."""
-    outages = [(event.us, events[n + 1].us) for n, event in enumerate(events) if event.name == "from"]
-    found = {}
-    for event in events:
-        name = event.name
-        if name in ("lost", "unseen", "repeated", "stale"):
-            if event.line.role == timed.HEARTBEAT:
-                name = "heartbeat"
-            elif any(start <= event.us <= end for start, end in outages):
-                name += "-in-outage"
-        elif not name.startswith(("outage", "needless", "stuck")):
+def simulate(simulator, lines, *arguments):
+    rows = []
+    for text in subprocess.check_output([simulator, *map(str, arguments)], input=timed.encode(lines), text=True).splitlines():
+        words = text.split()
+        if words[0] == "row":
+            rows.append(lines[int(words[1])].text)
             continue
-        found.setdefault("outage" if name.startswith("outage") else name, event)
-    return found
+        counts = collections.Counter({name: int(count) for name, count in (word.split("=") for word in words[5:])})
+        yield Run(*words[:5], counts, rows)
+        rows = []
 
 
-def rows_after_switch(events):
-    names = [event.name for event in events]
-    return names[names.index("switch") :].count("row") if "switch" in names else 0
+def has_requested_reconnect(run):
+    """Its messages are lost at another time than without a standby, as the user's options ask."""
+    is_postponed = run.fault == "notice" and not run.counts["switches"]  # --reconnect-on has waited in vain
+    is_for_snapshot = run.fault == "silence" and run.counts["resubscribes"]  # --on-gap reconnect
+    return run.counts["reconnects"] == 1 and run.target != "standby" and (is_postponed or is_for_snapshot)
 
 
-def check_books(feed, runs):
-    """Captures the run with the most rows after a switch, and compares its books with the venue's checksums."""
-    events = max(runs, key=rows_after_switch)
-    assert rows_after_switch(events) > 100
-    feed.load([event.line.text for event in events if event.name == "row"])
+def findings(run, is_busy):
+    counts = run.counts
+    is_harmless = run.fault in ("none", "pause", "lag") or run.target == "standby"
+    is_covered = counts["ready"] and run.target != "both"
+    excess_max_ms = PING_MS + OPENING_MS + MINUTE_MS * (run.mode == "standby")
+    found = {
+        "missed outside an outage": counts["unreported"],
+        "lost only with a standby": counts["worse"] and not has_requested_reconnect(run),
+        "repeated or out of order": counts["disordered"],
+        "needless reconnect": is_harmless and counts["reconnects"],
+        "action without a fault": run.fault == "none" and counts["outages"] + counts["switches"] + counts["closed_standbys"],
+        "lost despite a ready standby": is_covered and counts["lost"] and not has_requested_reconnect(run),
+        "outage despite a ready standby": is_covered and run.fault != "silence" and counts["outages"],
+        "outage too long": is_busy and run.fault != "silence" and counts["excess_ms"] > excess_max_ms,
+        "no standby became ready": counts["stuck"],
+    }
+    return [name for name, count in found.items() if count]
+
+
+def check_books(simulator, lines, feed):
+    """Captures the rows of a run with a stall in the middle of the recording, and compares their books with the venue's checksums."""
+    (run,) = simulate(simulator, lines, 1, 1, "rows")
+    assert run.counts["switches"] == 1
+    feed.load(run.rows)
     scenarios.whole(feed, feed.name)
 
 
 def main():
-    simulator, count = sys.argv[1], int(sys.argv[2])
+    simulator, seeds = sys.argv[1], int(sys.argv[2])
     directory = Path(sys.argv[3]) if len(sys.argv) > 3 else None
     if directory:
         feeds = {path.name.split(".")[0].lower(): timed.recorded(path) for path in sorted(directory.glob("*.ws.*"))}
     else:
-        feeds = {"generated": timed.generated()}
-    excess = []
-    for mode, limits in LIMITS.items():
-        faults, seeds = 0, collections.defaultdict(list)
-        for name, lines in feeds.items():
-            by_seed = simulate(simulator, lines, mode, count)
-            for seed, events in by_seed.items():
-                faults += sum(event.name.startswith("fault") for event in events)
-                for finding in findings(events):
-                    seeds[finding].append(f"{name} {seed}")
-            if mode == "one" and name in VENUES_WITH_CHECKSUMS:
-                check_books(Recorded(directory, name), by_seed.values())
-        runs = count * len(feeds)
-        print(f"{mode}: {faults} faults in {runs} runs")
-        assert faults >= 1000
-        for finding, found in sorted(seeds.items()):
-            print(f"  {finding}: {len(found)} runs, such as {', '.join(found[:4])}")
-            if len(found) > limits.get(finding, 0) * runs:
-                excess.append((mode, finding))
-    assert not excess, excess
+        feeds = timed.generated()
+    failures = []
+    for name, lines in feeds.items():
+        runs = list(simulate(simulator, lines, 0, seeds))
+        assert sum(run.counts["switches"] for run in runs) > seeds
+        failures += [f"{name} {' '.join(run[:5])}: {finding}" for run in runs for finding in findings(run, name != "rare")]
+        limits = collections.Counter(limit for run in runs for limit in LIMITS if run.counts[limit])
+        print(f"{name}: {len(runs)} runs; with an unreported loss under a limit: {dict(limits)}")
+        if name in VENUES_WITH_CHECKSUMS:
+            check_books(simulator, lines, Recorded(directory, name))
+    assert not failures, "\n".join(failures)
 
 
 if __name__ == "__main__":

@@ -1,12 +1,17 @@
 """Feeds as lists of messages with their times, channels and roles, for tests/interop/standbysim.c."""
 
 import collections
+import itertools
 import json
 import random
 import re
 
 Line = collections.namedtuple("Line", "seconds channel role text")
-ACKNOWLEDGEMENT, SNAPSHOT, DATA, HEARTBEAT = "asdh"
+# A channel begins at its acknowledgement, snapshot or unseen beginning, counted from the subscription.
+ACKNOWLEDGEMENT, SNAPSHOT, BEGINNING = "asb"
+DATA, HEARTBEAT = "dh"
+# A change, which each connection gets on its own timer: as it is, or with the time.
+TICKER, STAMPED_TICKER = "to"
 OPENING = re.compile(r'snapshot"|"partial"|"last_match"|"as":|^\[\d+,\[[\[\]]')
 
 
@@ -49,7 +54,7 @@ def recorded(path):
     return lines
 
 
-def generated():
+def mixed():
     """Busy and rare channels, symbols with digits, messages that recur, and a heartbeat."""
     rng = random.Random(0)
     lines = [Line(second + 0.5, "heartbeat", HEARTBEAT, '{"event":"heartbeat"}') for second in range(60)]
@@ -61,9 +66,72 @@ def generated():
             while (seconds := seconds + rng.expovariate(rate * share)) < 60:
                 value = rng.randrange(20) if name == "book" and rng.random() < 0.1 else len(lines)
                 lines.append(Line(seconds, channel, DATA, json.dumps({"channel": channel, "update": [value]})))
-    return sorted(lines, key=lambda line: line.seconds)
+    return lines
+
+
+def updates(channel, rate, text=None, role=DATA, start=0, end=120):
+    rng, seconds = random.Random(channel), start
+    while (seconds := seconds + rng.expovariate(rate)) < end:
+        yield Line(seconds, channel, role, (text or '{"channel":"@","n":#}').replace("@", channel).replace("#", str(seconds)))
+
+
+def busy():
+    return [*updates("trades", 10), *updates("quotes", 20)]
+
+
+def results():
+    """Data with the word of a reply."""
+    return [Line(0, "reply", ACKNOWLEDGEMENT, '{"id":1,"result":null}'), *updates("trades", 10, '{"result":{"n":#}}')]
+
+
+def rare():
+    rng = random.Random(0)
+    times = itertools.accumulate(rng.uniform(10, 60) for _ in range(20))
+    return [Line(seconds, "trades", DATA, json.dumps({"trade": seconds})) for seconds in times]
+
+
+def quiet_at_first():
+    return list(updates("trades", 10, start=30, end=700))
+
+
+def many(role, seconds, rates, opening, update):
+    lines = []
+    for n, rate in zip(range(200), itertools.cycle(rates)):
+        lines += [Line(seconds * n / 200, f"S{n}", role, opening.replace("@", f"S{n}")), *updates(f"S{n}", rate, update)]
+    return lines
+
+
+def symbols():
+    return many(BEGINNING, 5, [0.5, 0.1, 0.03], "", '{"symbol":"@","trade":#}')
+
+
+def books(key="symbol"):
+    """Most of them are quiet."""
+    return many(SNAPSHOT, 3, [2, *[0.02] * 19], f'{{"{key}":"@","snapshot":[1]}}', f'{{"{key}":"@","update":#}}')
+
+
+def numbered_books():
+    """Their names count as values."""
+    return books("book")
+
+
+def tickers(role=TICKER):
+    own = (updates(f"ticker-{name}", rate, role=role) for name, rate in {"a": 5, "b": 1, "c": 0.2}.items())
+    return [*updates("trades", 10), *updates("quotes", 2), *itertools.chain(*own)]
+
+
+def stamped_tickers():
+    return tickers(STAMPED_TICKER)
+
+
+def generated():
+    shapes = (busy, results, rare, quiet_at_first, symbols, books, numbered_books, tickers, stamped_tickers, mixed)
+    return {shape.__name__: sorted(shape(), key=lambda line: line.seconds) for shape in shapes}
 
 
 def encode(lines):
     numbers = {channel: number for number, channel in enumerate(dict.fromkeys(line.channel for line in lines))}
-    return "".join(f"{round(line.seconds * 1e6)} {numbers[line.channel]} {line.role} {line.text}\n" for line in lines)
+    copies = collections.Counter(line.text for line in lines)
+    return "".join(
+        f"{round(line.seconds * 1e6)} {numbers[line.channel]} {line.role} {copies[line.text] > 1:d} {line.text}\n" for line in lines
+    )

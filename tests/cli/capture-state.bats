@@ -349,3 +349,12 @@ expire() {
 	sc-capture "$@" t/refused.jsonl
 	prints <(echo 1) sc-log read -q t --payload
 }
+
+@test "a recovery tells two connections apart although an outage outlasts the first messages" {
+	feed text '{"n":1}' text '{"bad":2}' cut next text '{"bad":2}' run 'sleep 0.05' text '{"n":3}'
+	set -- --url "$url/?c={cursor}" --resume .n --log t
+	run -1 sc-capture "$@" --map 'if .bad then error else . end' --retry-wait 10ms -n 4
+	jq -se 'any(.connected < .ended and .connected != null)' t/outages.jsonl
+	sc-capture "$@" --map '{n: .bad}' t/refused.jsonl
+	stored t <(printf '{"n":%s}\n' 1 3 2)
+}

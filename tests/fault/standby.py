@@ -532,7 +532,7 @@ async def doubt_gets_a_new_subscription(run: Run) -> None:
 async def briefly_omitted_message_is_recorded_late(run: Run) -> None:
     run.start("--standby")
     await run.event("standby_ready")
-    await run.play(1)
+    await run.play(20)  # until the message cannot be taken for a part of the opening
     first = run.feed.peers[0]
     omit(first)
     run.feed.publish(next(run.feed.messages))

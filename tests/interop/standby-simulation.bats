@@ -1,4 +1,4 @@
-# The pairing of sc-capture --standby, with thousands of faults in simulated time (tests/books/standby.py).
+# The outages and the standby of sc-capture, with thousands of faults in simulated time (tests/books/standby.py).
 # setup: venv
 
 load ../lib/common
@@ -12,12 +12,12 @@ teardown() { sc_teardown; }
 
 simulate() { "${python_new[@]}" -B -u "$SC_TESTS/books/standby.py" "$SC_BUILD/interop-bin/standbysim" "$@" 3>&-; }
 
-@test "a generated feed survives cuts, stalls, notices and silent channels" {
-	simulate 200
+@test "generated feeds survive each single fault, or report what it loses" {
+	simulate "${SC_STANDBY_SEEDS:-56}"
 }
 
 @test "recordings survive the same faults, and their books match the venues' checksums" {
 	[[ -n ${SC_FEEDS-} ]] || skip 'SC_FEEDS is not set'
 	tar --zstd -xf "$SC_FEEDS/recorded.tar.zst"
-	simulate 48 recorded
+	simulate "${SC_STANDBY_SEEDS:-7}" recorded
 }

@@ -1,5 +1,5 @@
-/* capture/difference.c: see capture/difference.h. */
-#include "capture/difference.h"
+/* capture/watch/difference.c: see capture/watch/difference.h. */
+#include "capture/watch/difference.h"
 
 #include <ctype.h>
 #include <limits.h>
@@ -87,7 +87,7 @@ static void compare(const struct sc_json *a, const struct sc_json *b, const char
 	add(d, path, OTHER_SHAPE);
 }
 
-static void compare_with_sample(void *arg, const struct sc_pairing_message *message)
+static void compare_with_sample(void *arg, const struct sc_watch_message *message)
 {
 	struct search *s = arg;
 	struct difference d = { .distance = 0 };
@@ -100,7 +100,7 @@ static void compare_with_sample(void *arg, const struct sc_pairing_message *mess
 		s->least = d;
 }
 
-static void try_sample(void *arg, const struct sc_pairing_message *message)
+static void try_sample(void *arg, const struct sc_watch_message *message)
 {
 	struct search *s = arg;
 	const bool is_sample = s->seen++ % (s->count / SAMPLES + 1) == 0;
@@ -109,7 +109,7 @@ static void try_sample(void *arg, const struct sc_pairing_message *message)
 		sc_pairing_each(s->pairing, SC_SIDE_ACTIVE, compare_with_sample, s);
 }
 
-static void count(void *arg, const struct sc_pairing_message *message)
+static void count(void *arg, const struct sc_watch_message *message)
 {
 	struct search *s = arg;
 

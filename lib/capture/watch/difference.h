@@ -1,8 +1,8 @@
-/* capture/difference.h: explains why the messages of two connections do not pair. */
-#ifndef SC_CAPTURE_DIFFERENCE_H
-#define SC_CAPTURE_DIFFERENCE_H
+/* capture/watch/difference.h: explains why the messages of two connections do not pair. */
+#ifndef SC_CAPTURE_WATCH_DIFFERENCE_H
+#define SC_CAPTURE_WATCH_DIFFERENCE_H
 
-#include "capture/pairing.h"
+#include "capture/watch/pairing.h"
 
 #define SC_DIFFERENCE_SIZE 200
 
