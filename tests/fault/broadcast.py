@@ -8,9 +8,10 @@ import itertools
 import re
 import struct
 import time
+from collections import deque
 from collections.abc import Iterator
 
-TEXT, BINARY, CLOSE = 1, 2, 8
+TEXT, BINARY, CLOSE, PING, PONG = 1, 2, 8, 9, 10
 TYPES = {"sse": b"text/event-stream", "jsonl": b"application/x-ndjson"}
 
 
@@ -29,6 +30,9 @@ class Peer:
         self.omits: bytes | None = None  # the messages that contain this
         self.requests: list[bytes] = []
         self.path = b""
+        self.texts: list[bytes] = []  # every text message for this connection
+        self.pace, self.slowed_s = 1.0, 0.0
+        self.backlog: deque[tuple[float, bytes]] = deque()
 
     async def shake_hands(self) -> None:
         head = await self.reader.readuntil(b"\r\n\r\n")
@@ -50,17 +54,37 @@ class Peer:
         while True:
             first, size, *mask = await self.reader.readexactly(6)
             masked = await self.reader.readexactly(size & 127)
+            payload = bytes(byte ^ mask[i % 4] for i, byte in enumerate(masked))
             if first & 15 == CLOSE:
                 self.close(1000)
+            elif first & 15 == PING:
+                self.send(payload, PONG)
             elif first & 15 == TEXT:
-                self.requests.append(bytes(byte ^ mask[i % 4] for i, byte in enumerate(masked)))
-                return self.requests[-1]
+                self.requests.append(payload)
+                return payload
 
     def write(self, data: bytes) -> None:
-        if not self.writer.is_closing():
+        if self.pace < 1:
+            self.backlog.append((time.monotonic(), data))
+        elif not self.writer.is_closing():
             self.writer.write(data)
 
+    def slow_down(self, pace: float) -> None:
+        """Delivers only PACE seconds of the feed each second. Pongs wait in the same backlog, and a cut discards it."""
+        self.pace, self.slowed_s = pace, time.monotonic()
+
+    def catch_up(self) -> None:
+        self.pace = 1.0
+        self.write_due()
+
+    def write_due(self) -> None:
+        due_s = self.slowed_s + self.pace * (time.monotonic() - self.slowed_s)
+        while self.backlog and self.backlog[0][0] <= due_s and not self.writer.is_closing():
+            self.writer.write(self.backlog.popleft()[1])
+
     def send(self, message: bytes, opcode: int = TEXT) -> None:
+        if opcode == TEXT:
+            self.texts.append(message)
         if self.feed.protocol in TYPES:
             self.write((b"data: %s\n\n" if self.feed.protocol == "sse" else b"%s\n") % message)
         elif len(message) < 126:
@@ -81,6 +105,11 @@ class Peer:
     def close(self, code: int = 1011) -> None:
         self.send(struct.pack(">H", code), CLOSE)
         self.cut()
+
+
+async def join_late(peer: Peer) -> None:
+    """For Feed.admit: a connection after the first gets its data 0.4 s after it opens, so every reconnect loses some."""
+    await asyncio.sleep(0.4 * (peer.number > 1))
 
 
 class Feed:
@@ -131,6 +160,8 @@ class Feed:
         while True:
             due = max(due + self.tick_s, time.monotonic() - 0.1)
             await asyncio.sleep(due - time.monotonic())
+            for peer in self.peers:
+                peer.write_due()
             if (self.peers or self.sent) and not self.is_paused:
                 for message in itertools.islice(self.messages, round(self.rate * self.tick_s)):
                     self.publish(message)

@@ -8,7 +8,7 @@ import sys
 import tempfile
 import time
 import traceback
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Callable
 from datetime import datetime
 from pathlib import Path
@@ -42,10 +42,12 @@ class Run:
     def __init__(self, feed: Feed, directory: Path) -> None:
         self.feed, self.directory, self.log = feed, directory, directory / "t"
         self.process: subprocess.Popen | None = None
+        self.source: list[str] = []  # the options that replace the feed's URL
 
     def start(self, *options: object, log: bool = True, **streams: object) -> None:
         source = [self.feed.url] if self.feed.protocol == "ws" else [self.feed.url.replace("ws:", "http:"), "--sse"]
-        command = ["sc-capture", *source, "--ping=none", "--retry-wait=500ms", *options, *["--log=t"] * log]
+        command = ["sc-capture", *(self.source or [*source, "--ping=none"]), "--retry-wait=500ms", *options]
+        command += ["--log=t"] * log
         out, err, events = ((self.directory / name).open("ab") for name in ("out", "err", "events"))
         with out, err, events:
             self.process = subprocess.Popen(
@@ -122,15 +124,21 @@ class Run:
         self.process.send_signal(signo)
         await self.ended(128 + signo)
 
-    async def check_exact(self, *own: bytes) -> None:
+    async def check_rows(self, *own: bytes) -> None:
         """OWN are the rows that were not broadcast."""
         rows, sent = await self.rows(), [*own, *(message for _, message in self.feed.sent)]
         lost, extra = Counter(sent) - Counter(rows), Counter(rows) - Counter(sent)
         assert not lost + extra, f"{lost.total()} lost: {list(lost)[:3]}; {extra.total()} extra: {list(extra)[:3]}"
         assert sorted(rows, key=channel_of) == sorted(sent, key=channel_of), "a channel is out of order"
+
+    async def check_no_outage(self) -> None:
+        outages = [outage for outage in (await self.info())["outages"] if outage["kind"] not in {"start", "open"}]
+        assert not outages, outages
+
+    async def check_exact(self, *own: bytes) -> None:
+        await self.check_rows(*own)
         if self.log.exists():
-            outages = [outage for outage in (await self.info())["outages"] if outage["kind"] not in {"start", "open"}]
-            assert not outages, outages
+            await self.check_no_outage()
 
     async def stop_exact(self, *own: bytes, switches: int = 1) -> None:
         await self.stop()
@@ -142,11 +150,15 @@ class Run:
         rows, outages = await self.rows(), (await self.info())["outages"]
         offsets = {row: offset for offset, row in enumerate(rows, 1)}
         assert any(message not in offsets for _, message in self.feed.sent), "nothing was missed"
+        counts, channels = Counter(rows), defaultdict(list)
         for sent_us, message in self.feed.sent:
             if message in offsets:
-                assert rows.count(message) == 1, f"{message} is repeated"
+                assert counts[message] == 1, f"{message} is repeated"
+                channels[channel_of(message)].append((sent_us, offsets[message]))
+        for sent_us, message in self.feed.sent:
+            if message in offsets:
                 continue
-            channel = [(us, offsets[m]) for us, m in self.feed.sent if m in offsets and channel_of(m) == channel_of(message)]
+            channel = channels[channel_of(message)]
             before = max((offset for us, offset in channel if us < sent_us), default=0)
             after = min((offset for us, offset in channel if us > sent_us), default=len(rows) + 1)
             during = [o for o in outages if microseconds(o["began"]) <= sent_us <= microseconds(o.get("ended", NEVER))]
@@ -176,8 +188,15 @@ async def attempt(name: str, delay_s: float) -> str:
     return result
 
 
+def selected() -> list[str]:
+    return [name for name in SCENARIOS if any(word in name for word in sys.argv[1:] or [""])]
+
+
+def summarize(results: list[str]) -> int:
+    counts = Counter(results)
+    print(f"{Path(sys.argv[0]).name}: {counts['ok']} passed, {counts['FAILED']} failed, {counts['SKIP']} skipped")
+    return int(counts["FAILED"] > 0 or not results)
+
+
 async def main() -> int:
-    names = [name for name in SCENARIOS if any(word in name for word in sys.argv[1:] or [""])]
-    results = Counter(await asyncio.gather(*(attempt(name, i / 10) for i, name in enumerate(names))))
-    print(f"{Path(sys.argv[0]).name}: {results['ok']} passed, {results['FAILED']} failed, {results['SKIP']} skipped")
-    return int(results["FAILED"] > 0 or not names)
+    return summarize(await asyncio.gather(*(attempt(name, i / 10) for i, name in enumerate(selected()))))
