@@ -71,3 +71,68 @@ layers() { python3 "$SC_ROOT/tests/layers.py" .; }
 	run -1 layers
 	[[ $output == *'lib/reader/a.c is read-only, and may not use sc_store_put'* ]]
 }
+
+pure_module() {
+	mkdir -p lib/capture/watch lib/net
+	touch lib/capture/{capture_internal,watch/a}.h lib/net/n.h lib/base/{clock,interval}.h
+	printf '%s\n' 'capture/watch pure' net capture >>lib/layers.txt
+}
+
+@test "a pure module may use memory and strings, in every kind of build" {
+	pure_module
+	define base/table sc_table_add sync
+	define capture/watch/b sc_b sc_table_add
+	cat >lib/capture/watch/a.c <<-'END'
+		#include <ctype.h>
+		#include <stdio.h>
+		#include <string.h>
+		void sc_b(char *);
+		void sc_a(const char *text, int n)
+		{
+			char copy[20];
+
+			memcpy(copy, text, strlen(text));
+			snprintf(copy + 4, n, "%d", tolower(n + 1));
+			sc_b(copy);
+		}
+	END
+	for flags in -O0 '-O2 -D_FORTIFY_SOURCE=2 -fstack-protector-all' -fsanitize={address\,undefined,thread}; do
+		# shellcheck disable=SC2086 # several flags
+		gcc $flags -c -o lib/capture/watch/a.{o,c}
+		run -0 layers
+	done
+}
+
+@test "a pure module may not call a clock, a timer, I/O or net" {
+	pure_module
+	define base/clock sc_mono_us sync
+	define base/sys sc_sys_write sync
+	define net/timer sc_timer_start sync
+	for name in sc_mono_us sc_sys_write sc_timer_start clock_gettime write __read_chk memfd_create; do
+		define capture/watch/a sc_a $name
+		run -1 layers
+		[[ $output == *"lib/capture/watch/a.c is pure, and may not use $name"* ]]
+	done
+}
+
+@test "a pure module may not include a clock, net or its parent's internal header" {
+	pure_module
+	for header in '<time.h>' '"'{base/clock,base/interval,net/n,capture/capture_internal}'.h"'; do
+		echo "#include $header" >lib/capture/watch/a.h
+		run -1 layers
+		[[ $output == *"lib/capture/watch/a.h:1: "*"may not include ${header:1:-1}" ]]
+	done
+}
+
+@test "a cycle in capture or below it may have four files, but not five" {
+	pure_module
+	for module in capture capture/watch; do
+		for n in 0 1 2 3 4; do define $module/f$n sc_f$n sc_f$(((n + 1) % 4)); done
+		run -0 layers
+		for n in 3 4; do define $module/f$n sc_f$n sc_f$(((n + 1) % 5)); done
+		run -1 layers
+		[[ ${lines[0]} == *'5 files of lib/capture form a cycle'* && ${#lines[@]} -eq 6 ]]
+		[[ ${lines[5]} == *"lib/$module/f4.c -> lib/$module/f0.c: sc_f0" ]]
+		rm lib/$module/f?.[co]
+	done
+}
