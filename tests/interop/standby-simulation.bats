@@ -1,7 +1,10 @@
 # The outages and the standby of sc-capture, with thousands of faults in simulated time (tests/books/standby.py).
 # setup: venv
+# run: limit 3600
 
 load ../lib/common
+
+export BATS_TEST_TIMEOUT=3600
 
 setup() {
 	sc_setup

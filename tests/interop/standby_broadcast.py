@@ -21,6 +21,9 @@ class Link:
     def freeze(self) -> None:
         self.fault = "freeze"
 
+    def write_due(self) -> None:
+        """It has no backlog."""
+
     async def copy(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         with contextlib.suppress(OSError), contextlib.closing(writer):
             while (data := await reader.read(65536)) and not self.fault:

@@ -49,9 +49,10 @@ static void resubscribe_if_asked(struct sc_feed_watch *w)
 	close_connection(w, SC_SIDE_ACTIVE, "it may have a gap", 0);
 }
 
-static void record_doubt(struct sc_feed_watch *w, int64_t since_us, const char *reason)
+static void record_doubt(struct sc_feed_watch *w, int64_t since_us, int64_t until_us,
+			 const char *reason)
 {
-	sc_watch_outage_doubt(w, since_us, w->wall_us, reason);
+	sc_watch_outage_doubt(w, since_us, until_us, reason);
 	SC_WATCH_ACT(w, SC_WATCH_WARN, .reason = reason);
 	resubscribe_if_asked(w);
 }
@@ -74,13 +75,16 @@ static void forget_standby(struct sc_feed_watch *w)
 {
 	struct sc_failover *f = &w->failover;
 	const uint64_t taken = sc_pairing_taken(w->pairing);
+	const bool has_only_own = taken > GREETING_ROWS &&
+				  w->kinds.connections[SC_SIDE_STANDBY].rows - taken <=
+					  GREETING_ROWS;
 
-	if (!w->o.resubscribes && taken > GREETING_ROWS &&
-	    w->kinds.connections[SC_SIDE_STANDBY].rows - taken <= GREETING_ROWS)
+	/* Sequence numbers show a queue themselves. */
+	if (has_only_own && !f->was_ready && !w->o.resubscribes)
 		record_discarded(w, "the standby connection ended before any data had reached both "
 				    "connections");
 	if (f->found.surplus_us && w->kinds.now_us - f->found.surplus_us > SC_WATCH_SETTLE_US)
-		record_doubt(w, sc_watch_wall_us(w, f->found.surplus_us),
+		record_doubt(w, sc_watch_wall_us(w, f->found.surplus_us), w->wall_us,
 			     "messages that only the standby connection got may be missing");
 	sc_pairing_leave(w->pairing);
 	f->probed_us = 0;
@@ -221,7 +225,7 @@ void sc_failover_tick(struct sc_feed_watch *w)
 
 	f->found = sc_pairing_judge(w->pairing);
 	if (sc_pairing_finds_gap(w->pairing))
-		record_doubt(w, f->unproven_us,
+		record_doubt(w, f->unproven_us, w->wall_us,
 			     "both connections failed at a switch, so messages may be missing");
 	if (is_comparing(w) && w->connections[SC_SIDE_ACTIVE].is_open)
 		compare(w);
@@ -305,7 +309,9 @@ static void take_over(struct sc_feed_watch *w)
 	/* An outage would cause a new subscription, and so a certain loss in place of a possible one. */
 	const bool was_ready = w->status.state == SC_STANDBY_READY || w->o.resubscribes;
 	const int64_t doubt_us = sc_pairing_switch(w->pairing);
-	int64_t since_us = doubt_us ? sc_watch_wall_us(w, doubt_us) : NEVER;
+	const int64_t begun_us = w->kinds.connections[SC_SIDE_ACTIVE].begun_us +
+				 SC_WATCH_OPENING_US;
+	const int64_t delivered_us = w->outage.delivered_us[1];
 
 	w->connections[SC_SIDE_ACTIVE] = w->connections[SC_SIDE_STANDBY];
 	w->connections[SC_SIDE_STANDBY].is_open = false;
@@ -315,11 +321,13 @@ static void take_over(struct sc_feed_watch *w)
 	w->failover.found = (struct sc_pairing_findings){ .can_continue = false };
 	SC_WATCH_ACT(w, SC_WATCH_SWITCH);
 	enter(w, SC_STANDBY_WAITING);
-	if (!was_ready)
-		since_us = MIN(since_us, w->outage.delivered_us[1]);
-	if (since_us != NEVER)
+	if (doubt_us)
+		record_doubt(w, MIN(sc_watch_wall_us(w, doubt_us), delivered_us), w->wall_us,
+			     "some messages did not pair at a switch, and may be missing");
+	else if (!was_ready)
 		record_doubt(
-			w, since_us,
+			w, delivered_us,
+			MIN(w->wall_us, MAX(sc_watch_wall_us(w, begun_us), delivered_us)),
 			"a channel may have been missing before the standby connection was ready");
 	w->outage.is_opening = !was_ready;
 }

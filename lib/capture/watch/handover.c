@@ -41,20 +41,28 @@ static bool is_of_silent_channel(const struct sc_pairing *p, const struct sc_kin
 				 const struct entry *e)
 {
 	const struct recent *on_active = &p->recent[SC_SIDE_ACTIVE][e->message.key % RECENT_KEYS];
+	const bool exceeds_opening = kind->sides[SC_SIDE_STANDBY].count >
+				     kind->sides[SC_SIDE_ACTIVE].count + 1;
 	const bool is_last_value = e->ordinal == 1 && on_active->tag == e->message.key >> 32;
 
+	if (!is_after_trial(p, e) && kind->sides[SC_SIDE_STANDBY].count == 1)
+		return false; /* it may be the last value of a quiet channel */
 	if (is_last_value || !e->message.payload.len)
 		return false;
 	if (sc_lone_is_superseded(p, kind, e)) /* by another channel, unless it comes on a timer */
 		return e->is_shared && kind->bursts && is_after_trial(p, e) &&
 		       kind->pairs.lone_us[SC_SIDE_ACTIVE] < p->standby.passed_us;
-	return kind->pairs.is_silent || (kind->is_broadcast && !is_uneven(kind));
+	return kind->pairs.is_silent ||
+	       ((kind->is_broadcast || exceeds_opening) && !is_uneven(kind));
 }
 
 static bool is_to_record(const struct sc_pairing *p, const struct sc_kind *kind,
 			 const struct entry *e, int64_t silent_us)
 {
-	const bool is_in_silence = silent_us && e->at_us > silent_us;
+	/* In both openings, it may as well be of a channel that began earlier on the standby. */
+	const bool may_be_early = !is_after_trial(p, e) && !kind->pairs.is_silent &&
+				  !kind->is_broadcast && !e->is_shared;
+	const bool is_in_silence = silent_us && e->at_us > silent_us && !may_be_early;
 	const bool is_recent = p->standby.position_us[e->side] - e->at_us < GRACE_US;
 
 	if (!is_overtaken(p, e))
@@ -103,7 +111,7 @@ static int64_t covered_us(const struct sc_kind *kind)
 				  latest_us > kind->pairs.paired_us[SC_SIDE_ACTIVE];
 
 	if (sc_kind_is_own(kind) || may_be_timer)
-		return latest_us + (sc_kind_is_dense(kind) ? 0 : SKEW_US);
+		return latest_us + (sc_kind_is_dense(kind) && !sc_kind_is_own(kind) ? 0 : SKEW_US);
 	return sc_kind_is_exact(kind) ? 0 : latest_us - SKEW_US;
 }
 
@@ -115,8 +123,10 @@ int64_t sc_pairing_switch(struct sc_pairing *p)
 	clear(&p->recorded);
 	FOR_EACH(e, &p->queues[SC_SIDE_ACTIVE]) {
 		const struct sc_kind *kind = sc_kind_find(p->kinds, e->message.kind);
+		const bool is_spent = kind->pairs.paired_us[SC_SIDE_ACTIVE] > e->at_us;
 
-		if (is_overtaken(p, e) && e->recurs)
+		if (is_overtaken(p, e) &&
+		    (e->recurs || is_spent)) /* it would cancel a later copy */
 			continue;
 		e->other_us = other_us(p, e) - SKEW_US;
 		e->is_expected = is_reliable(kind, e) && is_unique_data(e) &&

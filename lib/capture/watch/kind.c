@@ -2,6 +2,7 @@
 #include "capture/watch/kind.h"
 
 #include <ctype.h>
+#include <stdlib.h>
 #include <strings.h>
 #include <sys/param.h>
 #include <xxhash.h>
@@ -220,6 +221,7 @@ void sc_kinds_observe(struct sc_kinds *kinds, enum sc_side side, struct sc_watch
 					    sc_kind_of(m->binary ? SC_SPAN("") : m->payload));
 	struct sc_kind_side *seen = &kind->sides[side];
 	const int64_t now_us = ++kinds->now_us; /* so that times show the order */
+	const int64_t interval_us = now_us - seen->latest_us;
 
 	if (!seen->count)
 		seen->first_us = now_us;
@@ -237,7 +239,11 @@ void sc_kinds_observe(struct sc_kinds *kinds, enum sc_side side, struct sc_watch
 	if (m->is_row && sc_class_may_be_data(m->class))
 		note_data(kinds, side, kind, m->class == SC_CLASS_DATA);
 	if (seen->count > 1)
-		note_interval(kind, now_us - seen->latest_us);
+		note_interval(kind, interval_us);
+	m->is_periodic = seen->count > 1 && interval_us >= TIMER_MIN_US &&
+			 (seen->count == 2 ||
+			  llabs(interval_us - seen->interval_us) < interval_us / 8);
+	seen->interval_us = interval_us;
 	seen->latest_us = now_us;
 	kinds->connections[side].rows += m->is_row;
 }
@@ -259,10 +265,12 @@ bool sc_kinds_sent(struct sc_kinds *kinds, enum sc_side side, enum sc_sent what)
 	const bool is_login = what == SC_SENT_REPLY && to->rows <= GREETING_ROWS &&
 			      kinds->now_us - to->opened_us < SC_WATCH_OPENING_US;
 
-	to->sent_us = kinds->now_us;
+	if (what != SC_SENT_REPLY || is_login) /* data follows an acknowledgement too */
+		to->sent_us = kinds->now_us;
 	to->heartbeats += what == SC_SENT_HEARTBEAT;
 	if (what != SC_SENT_OPENING && !is_login)
 		return false;
+	to->has_subscribed = true;
 	to->subscribed_us = kinds->now_us;
 	to->begun_us = MAX(to->begun_us, kinds->now_us);
 	return true;

@@ -33,12 +33,13 @@ struct sc_watch_message {
 	/* Set by sc_kinds_observe. */
 	uint64_t kind;
 	enum sc_class class;
+	bool is_periodic; /* in its kind, at a timer's pace */
 };
 
 /* Its messages on one connection. */
 struct sc_kind_side {
 	uint64_t count, first_hash;
-	int64_t first_us, latest_us;
+	int64_t first_us, latest_us, interval_us;
 	bool has_varied, has_data;
 };
 
@@ -76,6 +77,7 @@ struct sc_kinds_connection {
 	int64_t newest_us;     /* when a kind of data last appeared for the first time */
 	uint64_t rows, heartbeats;
 	bool has_data;
+	bool has_subscribed;
 	bool has_surprise; /* a kind that was not awaited has appeared late */
 };
 

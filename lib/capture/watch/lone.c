@@ -3,7 +3,7 @@
 
 #define RUN_MIN 3 /* messages; two timers alternate, so neither connection gets so many in a row */
 #define RUN_MIN_US 2000000
-#define SERIES_MIN 5
+#define IRREGULAR_MIN 20
 #define EVEN_PAIRS 100
 
 bool sc_kind_is_own(const struct sc_kind *kind)
@@ -34,7 +34,7 @@ bool sc_lone_is_superseded(const struct sc_pairing *p, const struct sc_kind *kin
 		return true;
 	if (latest_us <= kind->pairs.paired_us[!e->side])
 		return false;
-	if (sc_kind_is_dense(kind))
+	if (sc_kind_is_dense(kind) && !sc_kind_is_own(kind))
 		return latest_us > other_us(p, e) + margin_us;
 	/* A changing lag makes the times before the position less exact. */
 	return latest_us >
@@ -128,6 +128,8 @@ static bool delays_trial(const struct sc_pairing *p, const struct sc_kind *kind,
 
 	if (p->standby.position_us[e->side] - e->at_us > SETTLE_US + SKEW_US)
 		return false;
+	if (!p->is_broadcast && is_young && sc_kind_is_dense(kind))
+		return true; /* the position may rest on two equal heartbeats */
 	if (e->side == SC_SIDE_STANDBY)
 		return !kind->is_broadcast && (sc_kind_is_dense(kind) || e->ordinal == 1) &&
 		       is_opening(p, kind, e) && (is_young || !sc_lone_is_superseded(p, kind, e));
@@ -172,9 +174,19 @@ static bool has_expired(const struct sc_pairing *p, const struct sc_kind *kind,
 	return is_crowded || (is_old && !kind->is_broadcast);
 }
 
+/* Its kind never pairs, and is on no timer that both connections have. */
+static bool may_be_queued(const struct sc_pairing *p, const struct sc_kind *kind,
+			  const struct entry *e)
+{
+	const bool is_timed = e->message.is_periodic && kind->pairs.lone_us[!e->side];
+
+	return !kind->pairs.count && !is_timed && age_us(p, e) > OPENING_US;
+}
+
 struct survey {
 	unsigned beginnings; /* signs that the standby has not begun all channels */
 	bool has_own_data;
+	uint64_t irregular; /* messages that may be a queue's */
 };
 
 static struct survey judge_side(struct sc_pairing *p, enum sc_side side,
@@ -198,6 +210,7 @@ static struct survey judge_side(struct sc_pairing *p, enum sc_side side,
 			note_lone(p, kind, e);
 		if (counts && (e->ordinal > 1 || !kind->sides[!side].count))
 			survey.has_own_data |= extend_run(&unpaired, e, p->kinds->now_us);
+		survey.irregular += counts && may_be_queued(p, kind, e);
 		survey.beginnings += counts && is_overtaken(p, e) && delays_trial(p, kind, e);
 		if (is_lacked && sc_lone_is_evidence(p, kind, e, &all))
 			note_first(&f->fails_us[!side], e);
@@ -230,18 +243,29 @@ static void continue_trial(struct sc_pairing *p, unsigned beginnings)
 			!sc_kinds_awaits(p->kinds, SC_SIDE_STANDBY));
 }
 
+static bool may_differ(const struct sc_pairing *p, uint64_t irregular)
+{
+	if (!p->has_paired_data && !p->standby.paired_us)
+		return true;
+	return !p->is_broadcast && irregular >= IRREGULAR_MIN;
+}
+
 struct sc_pairing_findings sc_pairing_judge(struct sc_pairing *p)
 {
 	const struct standby *s = &p->standby;
 	struct sc_pairing_findings f = { .is_full = false };
+	const bool both_deliver = p->kinds->now_us - MIN(s->data_us[0], s->data_us[1]) < GRACE_US;
 	struct survey active, standby;
 
 	p->kinds->now_us++; /* the runs are counted again */
 	active = judge_side(p, SC_SIDE_ACTIVE, &f);
 	standby = judge_side(p, SC_SIDE_STANDBY, &f);
 	continue_trial(p, active.beginnings + standby.beginnings);
-	f.is_different = active.has_own_data && standby.has_own_data && !p->has_paired_data &&
-			 !s->paired_us;
+	f.is_different = active.has_own_data && standby.has_own_data &&
+			 may_differ(p, MIN(active.irregular, standby.irregular));
+	/* A queue can give each connection other kinds, which looks like a silent channel on both. */
+	if (!p->is_broadcast && active.irregular && standby.irregular && both_deliver)
+		f.fails_us[SC_SIDE_ACTIVE] = f.fails_us[SC_SIDE_STANDBY] = 0;
 	f.is_full = s->is_broken || p->queues[SC_SIDE_STANDBY].bytes > QUEUE_BYTES_MAX * 3 / 2;
 	f.is_ahead = f.surplus_us ||
 		     s->data_us[SC_SIDE_STANDBY] > s->data_us[SC_SIDE_ACTIVE] + SKEW_US;

@@ -69,7 +69,7 @@ void sc_watch_outage_opened(struct sc_feed_watch *w, int64_t subscribing_us)
 
 	c->reading_us = w->wall_us;
 	c->subscribed_us = w->wall_us + subscribing_us;
-	c->resumed_us = 0;
+	c->resumed_us = c->newest_us = c->delivered_us[0] = c->delivered_us[1] = 0;
 }
 
 void sc_watch_outage_delivers(struct sc_feed_watch *w, int64_t received_us)
@@ -83,6 +83,15 @@ void sc_watch_outage_delivers(struct sc_feed_watch *w, int64_t received_us)
 	SC_WATCH_ACT(w, SC_WATCH_COMPLETE, .ended_us = c->complete_us = complete_us(w, 0));
 }
 
+/* A feed may have only prose. If nothing was subscribed to, it may also have only one constant value. */
+static bool shows_data(const struct sc_feed_watch *w, const struct sc_watch_message *m)
+{
+	if (w->kinds.has_data)
+		return m->class == SC_CLASS_DATA;
+	return sc_class_may_be_data(m->class) ||
+	       !w->kinds.connections[SC_SIDE_ACTIVE].has_subscribed;
+}
+
 void sc_watch_outage_recorded(struct sc_feed_watch *w, const struct sc_watch_message *m)
 {
 	struct sc_watch_outage *c = &w->outage;
@@ -91,12 +100,11 @@ void sc_watch_outage_recorded(struct sc_feed_watch *w, const struct sc_watch_mes
 		return;
 	if (w->kinds.connections[SC_SIDE_ACTIVE].newest_us == w->kinds.now_us)
 		c->newest_us = m->received_us;
-	/* In a feed of prose, every row is unknown. */
-	if (w->kinds.has_data ? m->class != SC_CLASS_DATA : !sc_class_may_be_data(m->class))
+	if (!shows_data(w, m))
 		return;
 	c->subscribed_us = MIN(c->subscribed_us, m->received_us);
 	c->delivered_us[1] = c->delivered_us[0];
-	c->delivered_us[0] = MAX(c->delivered_us[0], m->received_us);
+	c->delivered_us[0] = m->received_us;
 }
 
 void sc_watch_outage_mark(struct sc_feed_watch *w)

@@ -20,6 +20,8 @@ static void note_pair(struct sc_pairing *p, struct sc_kind *kind, const struct e
 	kind->pairs.count++;
 	if (has_data)
 		s->paired_us = e->at_us;
+	if (has_data && !e->message.is_periodic && !twin->message.is_periodic)
+		p->is_broadcast |= ++s->irregular_pairs >= IRREGULAR_PAIRS_MIN;
 	if (!is_unique || !is_common)
 		return;
 	/* A late snapshot has the same place in both openings. */
@@ -44,7 +46,7 @@ static void keep(struct sc_pairing *p, const struct entry *e)
 	/* The others serve only for a channel that stops early, or to explain a difference. */
 	const bool is_needed = e->side == SC_SIDE_STANDBY && is_settled(p, e);
 	struct queue *q = &p->queues[e->side];
-	const bool is_sample = (e->side == SC_SIDE_STANDBY || !p->has_paired_data) &&
+	const bool is_sample = (e->side == SC_SIDE_STANDBY || !p->is_broadcast) &&
 			       q->bytes + e->message.payload.len < QUEUE_BYTES_MAX / 4;
 	const size_t len = is_needed || is_sample ? e->message.payload.len : 0;
 	const size_t limit = e->side == SC_SIDE_STANDBY ? 2 * QUEUE_BYTES_MAX : QUEUE_BYTES_MAX;
@@ -70,6 +72,16 @@ static bool note_key(struct sc_pairing *p, enum sc_side side, uint64_t key)
 	return before.tag == slot->tag && slot->second - before.second <= OPENING_US / 1000000;
 }
 
+/* A kind keeps its order, so an earlier message with the same key is another copy. */
+static int64_t twins_since_us(const struct sc_kind *kind, enum sc_side side)
+{
+	/* The standby has begun it after the active connection stopped. */
+	if (side == SC_SIDE_STANDBY && !kind->pairs.paired_us[side] &&
+	    kind->sides[side].count > SERIES_MIN)
+		return kind->sides[side].first_us;
+	return kind->pairs.paired_us[!side] - SKEW_US;
+}
+
 void sc_pairing_add(struct sc_pairing *p, enum sc_side side, const struct sc_watch_message *m)
 {
 	struct standby *s = &p->standby;
@@ -87,7 +99,7 @@ void sc_pairing_add(struct sc_pairing *p, enum sc_side side, const struct sc_wat
 							      s->position_us[!side] - SKEW_US)
 							: INT64_MAX;
 	struct entry *twin = find_twin(&p->queues[!side], m->key, e.recurs,
-				       kind->pairs.paired_us[!side] - SKEW_US, copies_us);
+				       twins_since_us(kind, side), copies_us);
 
 	if (!s->is_open)
 		return;
@@ -136,7 +148,7 @@ uint64_t sc_pairing_taken(const struct sc_pairing *p)
 {
 	const struct standby *s = &p->standby;
 
-	return p->has_paired_data || s->paired_us || !s->data_us[SC_SIDE_ACTIVE] ? 0 : s->taken;
+	return p->is_broadcast || !s->data_us[SC_SIDE_ACTIVE] ? 0 : s->taken;
 }
 
 void sc_pairing_each(const struct sc_pairing *p, enum sc_side side, sc_pairing_visit *visit,

@@ -24,7 +24,7 @@
 struct sc_pairing_findings {
 	int64_t fails_us[2]; /* that side lacks what the other one got */
 	int64_t surplus_us; /* the active connection may have omitted data; it is too early to say */
-	bool is_different;  /* both have data, and none has ever paired */
+	bool is_different;  /* both have data, and none but a periodic status has ever paired */
 	bool has_own_channel; /* a busy one has never paired */
 	bool is_full;         /* they are too far apart */
 	bool is_ahead; /* the standby has had data for a while that the active connection lacks */
@@ -47,7 +47,7 @@ void sc_pairing_add(struct sc_pairing *p, enum sc_side side,
 		    const struct sc_watch_message *message);
 /* Call it several times a second, and before the standby leaves or takes over. */
 struct sc_pairing_findings sc_pairing_judge(struct sc_pairing *p);
-/* How many rows the standby may have taken from a queue. It is 0 once any data has paired. */
+/* How many rows the standby may have taken from a queue. It is 0 once the feed is known to be none. */
 uint64_t sc_pairing_taken(const struct sc_pairing *p);
 void sc_pairing_each(const struct sc_pairing *p, enum sc_side side, sc_pairing_visit *visit,
 		     void *arg);

@@ -19,6 +19,8 @@
 #define OPENING_US SC_WATCH_OPENING_US
 #define RARE_US SC_WATCH_RARE_US
 #define UNEVEN_US 600000000
+#define IRREGULAR_PAIRS_MIN 3
+#define SERIES_MIN 5
 #define QUEUE_BYTES_MAX (10U << 20)
 #define RECENT_KEYS 32768
 
@@ -52,6 +54,7 @@ struct standby {
 	int64_t paired_us, dense_us;            /* data, and a dense kind of it, most recently */
 	int64_t data_us[2];
 	uint64_t taken;
+	unsigned irregular_pairs;
 };
 
 /* The connection that a switch has replaced. */
@@ -70,6 +73,7 @@ struct sc_pairing {
 	struct queue recorded, released; /* what only the former connection had; what it lacked */
 	struct entry *lent;
 	bool has_paired_data; /* in this run */
+	bool is_broadcast; /* and not only a status at a fixed interval, as a queue may send to everyone */
 	struct recent {
 		uint32_t tag, second;
 	} recent[2][RECENT_KEYS];

@@ -29,7 +29,8 @@ static void trace(const struct plan *plan, const char *what, int position)
 void judge_opening(struct result *r, const struct connection *c)
 {
 	for (int channel = 0; channel < feed.channels; channel++) {
-		int position = first_after(channel, c->open_us + 10 * SECOND);
+		const bool is_late = c->channels[channel].start_us > c->open_us + 10 * SECOND;
+		int position = is_late ? first_after(channel, c->open_us) : -1;
 
 		for (; position >= 0 && time_at(position) < c->channels[channel].start_us;
 		     position += line_at(position)->step)

@@ -118,7 +118,8 @@ struct result {
 	int first[CHANNELS], expected[CHANNELS];
 	uint8_t recorded[POSITIONS / NBBY];
 	uint8_t on_standby[POSITIONS / NBBY];
-	uint8_t is_late[POSITIONS / NBBY]; /* a connection lacked it after its first ten seconds */
+	uint8_t is_late[POSITIONS /
+			NBBY]; /* its channel began over ten seconds after a connection */
 };
 
 /* The same arguments give the same number, so that runs with and without a standby are comparable. */

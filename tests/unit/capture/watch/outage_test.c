@@ -4,6 +4,7 @@
 static void record(const char *text, int ping_ms)
 {
 	start((struct sc_watch_options){ .has_standby = false }, ping_ms);
+	TELL(SC_SIDE_ACTIVE, SC_WATCH_SENT, .sent = SC_SENT_OPENING);
 	emit(ACTIVE, "{\"event\":\"info\",\"version\":2}");
 	add_channel(ACTIVE, text, 100);
 	play(100000);
@@ -67,4 +68,41 @@ TEST(it_ends_when_the_last_channel_is_back_or_after_ten_seconds)
 		play(20000);
 		CHECK(abs(s.ended_ms - 101100 - (late_ms < 10000 ? late_ms : 10000)) <= 1);
 	}
+}
+
+TEST(a_step_of_the_clock_hides_no_later_stall)
+{
+	record(TRADE, 0);
+	s.step_ms = -50000;
+	play(2000);
+	s.channels->to = 0;
+	play(8000);
+	reconnect();
+	CHECK(s.began_ms > 51000 && s.began_ms <= 52000);
+}
+
+TEST(a_constant_value_is_data_unless_something_else_was_subscribed_to)
+{
+	for (int subscribes = 0; subscribes < 2; subscribes++) {
+		start((struct sc_watch_options){ .has_standby = false }, 0);
+		if (subscribes)
+			TELL(SC_SIDE_ACTIVE, SC_WATCH_SENT, .sent = SC_SENT_OPENING);
+		add_channel(ACTIVE, "{\"temperature\":21}", 1000);
+		play(100000);
+		reconnect();
+		CHECK(subscribes ? s.began_ms <= 1000 : s.began_ms > 98000);
+	}
+}
+
+TEST(results_are_data_although_each_is_acknowledged)
+{
+	record(TRADE, 0);
+	s.channels->to = 0;
+	for (int i = 0; i < 20; i++) {
+		emit(ACTIVE, "{\"result\":#}");
+		TELL(SC_SIDE_ACTIVE, SC_WATCH_SENT, .sent = SC_SENT_REPLY);
+		play(1000);
+	}
+	reconnect();
+	CHECK(s.began_ms > 117000);
 }

@@ -23,6 +23,7 @@ static struct script {
 		int to, every_ms, phase_ms;
 	} channels[16];
 	int now_ms, ping_ms, serial, channel_count;
+	int step_ms;      /* of the wall clock */
 	int open, closed; /* connections; the latter by the watch */
 	bool is_blocked;
 	int actions[SC_WATCH_WARN + 1];
@@ -56,6 +57,7 @@ static inline void tell(struct sc_watch_event event)
 	struct sc_watch_action action;
 
 	event.mono_us = event.wall_us = (EPOCH_MS + s.now_ms) * INT64_C(1000);
+	event.wall_us += s.step_ms * INT64_C(1000);
 	event.is_blocked = s.is_blocked;
 	if (event.type == SC_WATCH_MESSAGE)
 		event.message->received_us = event.wall_us;
@@ -75,7 +77,8 @@ static inline void emit(int to, const char *pattern)
 			text[len++] = *at;
 		else
 			for (int unit = 100000; unit; unit /= 10)
-				text[len++] = (char)((*at == '#' ? '0' : 'a') + s.serial / unit % 10);
+				text[len++] = (char)((*at == '#' ? '0' : 'a') +
+						     s.serial / unit % 10);
 	}
 	for (enum sc_side side = 0; side <= SC_SIDE_STANDBY; side++) {
 		struct sc_watch_message m = { .key = XXH3_64bits(text, len),

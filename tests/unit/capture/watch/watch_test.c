@@ -302,6 +302,46 @@ TEST(a_queue_is_refused_for_good_with_a_count)
 	CHECK_STATE(OFF);
 }
 
+TEST(a_queue_is_refused_although_it_broadcasts_a_status)
+{
+	static const char *const texts[][2] = { { TRADE, TRADE }, { TRADE, BOOK }, { "$", "$" } };
+
+	for (size_t i = 0; i < SC_COUNT(texts); i++) {
+		connect_both();
+		add_channel(BOTH, "{\"status\":#}", 2000);
+		add_channel(ACTIVE, texts[i][0], 100);
+		add_channel(STANDBY, texts[i][1], 100);
+		CHECK_INT(play(20000), STANDBY);
+		CHECK_OUTAGES(1);
+		CHECK(s.began_ms <= 500);
+	}
+}
+
+TEST(a_queue_whose_standby_ends_before_the_verdict_has_an_outage)
+{
+	connect_both();
+	add_channel(ACTIVE, TRADE, 100);
+	add_channel(STANDBY, TRADE, 100);
+	PLAY_FINE(1000);
+	end_connection(SC_SIDE_STANDBY);
+	CHECK_OUTAGES(1);
+	CHECK_INT(s.discarded.count, 11); /* with its greeting */
+}
+
+TEST(what_a_standby_lacked_in_its_opening_is_no_gap_at_a_switch)
+{
+	connect_both();
+	emit(ACTIVE, "[1,#]");
+	add_channel(BOTH, "[1,#]", 100);
+	PLAY_FINE(4000);
+	for (int i = 0; i < 200; i++)
+		emit(i % 100 == 99 ? ACTIVE : BOTH, "[2,#]");
+	PLAY_FINE(70000);
+	switch_with_outages(0);
+	PLAY_FINE(20000);
+	CHECK_OUTAGES(0);
+}
+
 TEST(a_difference_is_retried_if_a_standby_was_ready)
 {
 	connect_both();
