@@ -6,6 +6,7 @@
 #include "cli/meter.h"
 #include "cli/program.h"
 #include "cli/stop.h"
+#include "history/fill.h"
 #include "history/outages.h"
 #include "history/history.h"
 #include "log/directory.h"
@@ -20,7 +21,7 @@ struct opts {
 	bool verify, contiguous, names, reverse;
 	bool has_retry, has_retry_for;
 	int64_t retries, retry_for_ms;
-	const char *archive, *ca, *time_from;
+	const char *archive, *ca, *time_from, *fill, *fill_key;
 };
 
 static const struct sc_opt options[] = {
@@ -32,6 +33,16 @@ static const struct sc_opt options[] = {
 	  .kind = SC_OPT_FLAG,
 	  .into = offsetof(struct opts, contiguous),
 	  .help = "exit with status 79 at an offset gap instead of warning" },
+	{ .name = "fill",
+	  .kind = SC_OPT_TEXT,
+	  .arg = "LOG|ARCHIVE",
+	  .into = offsetof(struct opts, fill),
+	  .help = "fill the log's outages from another recording of its feed" },
+	{ .name = "fill-key",
+	  .kind = SC_OPT_TEXT,
+	  .arg = "JQ",
+	  .into = offsetof(struct opts, fill_key),
+	  .help = "for --fill, compare messages by the result of JQ instead of their bytes" },
 	SC_OPT_GROUP("Output"),
 	SC_FORMAT_OPTIONS(struct opts, rows),
 	{ .name = "reverse",
@@ -87,11 +98,12 @@ static const struct sc_opt options[] = {
 	{ .name = NULL },
 };
 
+/* An ARCHIVE of NULL is SC_HISTORY_NOTED. */
 static int open_history(const struct opts *o, const char *operand, bool is_first,
-			const struct sc_store_settings *settings, struct sc_source *source,
-			struct sc_err *err)
+			const char *archive, const struct sc_store_settings *settings,
+			struct sc_source *source, struct sc_err *err)
 {
-	const char *place = operand, *archive = o->archive; /* NULL is SC_HISTORY_NOTED */
+	const char *place = operand;
 	char url[SC_STORE_URL_SIZE];
 	int rc = 0;
 
@@ -112,6 +124,23 @@ static int open_history(const struct opts *o, const char *operand, bool is_first
 	else if (rc == SC_E_NOLOG && sc_err_has_cause(err, SC_CAUSE_NO_LOG))
 		sc_err_next(err, "specify a log's directory, or its archive as DIR/NAME or "
 				 "s3://BUCKET/PREFIX/NAME");
+	return rc;
+}
+
+static int open_fill(const struct opts *o, const struct sc_store_settings *settings,
+		     struct sc_fill_options *fill, struct sc_err *err)
+{
+	int rc = o->fill_key ? sc_jq_compile(o->fill_key, &fill->key, err) : 0;
+
+	if (rc == 0)
+		rc = open_history(o, fill->replay->sources->name, true, o->archive, settings,
+				  &fill->own, err);
+	if (rc == 0)
+		rc = open_history(o, o->fill, true, NULL, settings, &fill->other, err);
+	if (rc == 0 && !strcmp(sc_history_stream_id(fill->own.history),
+			       sc_history_stream_id(fill->other.history)))
+		return sc_opt_clash(err, TRIED, "--fill names the same log, or a copy of it",
+				    "specify the log of a second capture");
 	return rc;
 }
 
@@ -179,8 +208,33 @@ static const char *ascending_option(const struct opts *o)
 					  : NULL;
 }
 
+static int check_fill(const struct opts *o, char *const *operands, struct sc_err *err)
+{
+	struct opts rest = *o;
+	const char *option;
+
+	rest.archive = NULL; /* it applies to the operand */
+	option = o->rows.unique   ? "unique"
+		 : o->rows.latest ? "latest"
+		 : o->time_from   ? "time-from"
+				  : single_option(&rest);
+	if (!o->fill)
+		return sc_opt_clash(err, TRIED, "--fill-key requires --fill",
+				    "specify the other recording");
+	if (operands[1])
+		return sc_opt_clash(err, TRIED, "--fill applies to one log, but there are several",
+				    "run sc-catchup once for each log");
+	if (!option)
+		return 0;
+	sc_err_set(err, SC_E_USAGE, TRIED, "--fill and --%s exclude each other", option);
+	return sc_err_next(err, "select rows with --since and --until, or store the result with "
+				"--times | sc-log append --create --mirror LOG, and read that");
+}
+
 static int check(const struct opts *o, char *const *operands, struct sc_err *err)
 {
+	if ((o->fill || o->fill_key) && check_fill(o, operands, err) < 0)
+		return SC_E_USAGE;
 	if (operands[1] && single_option(o)) {
 		sc_err_set(err, SC_E_USAGE, TRIED, "--%s applies to one log, but there are several",
 			   single_option(o));
@@ -215,7 +269,7 @@ static int say_end(const struct opts *o, const struct sc_source *s, struct sc_er
 	if (o->rows.range.to_given && o->rows.range.to >= next)
 		sc_say(SC_NOTICE, "'%s' ends before offset %llu", sc_history_name(s->history),
 		       (unsigned long long)next);
-	else if (s->from >= s->end && first < next && !o->consumer.cursor)
+	else if (s->from >= s->end && first < next && !o->consumer.cursor && !o->fill)
 		sc_say(SC_NOTICE, "'%s' has no rows in that range; %s", sc_history_name(s->history),
 		       sc_plural_range("it holds only row", "it holds", first, next - 1, false,
 				       SC_PLURAL_BUFFER));
@@ -232,11 +286,12 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 		.retry_for_ms = o->retry_for_ms,
 		.ca_file = o->ca,
 		.from_earliest = sc_selection_is_from_earliest(&rows) && !o->consumer.cursor &&
-				 !o->reverse,
+				 !o->reverse && !o->fill,
 		.stop = sc_stop_requested,
 		.warn = sc_say_warning,
 	};
 	struct sc_local local = { .path = operands[0] };
+	struct sc_fill_options fill = { .replay = &local.replay };
 	size_t count = 0;
 	int rc = check(o, operands, err);
 
@@ -254,7 +309,12 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 	else if (rc == 0)
 		sc_local_show_progress(&local, false, &o->common);
 	for (size_t i = 0; rc == 0 && i < count; i++)
-		rc = open_history(o, operands[i], i == 0, &settings, &local.replay.sources[i], err);
+		rc = open_history(o, operands[i], i == 0, o->archive, &settings,
+				  &local.replay.sources[i], err);
+	if (rc == 0 && o->fill)
+		rc = open_fill(o, &settings, &fill, err);
+	if (rc == 0 && o->fill)
+		rc = sc_fill_new(&fill, &rows.range, &local.replay.fill, err);
 	if (rc == 0) {
 		struct sc_source *s = local.replay.sources;
 
@@ -266,8 +326,14 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 		rc = say_end(o, &local.replay.sources[i], err);
 	if (rc == 0) /* also of no row there is a hash */
 		rc = o->verify ? verify(o, local.replay.sources, err) : sc_local_run(&local, err);
-	if (rc >= 0 && !o->verify && !sc_stop_signal())
+	if (rc >= 0 && o->fill && !sc_stop_signal() && sc_fill_report(local.replay.fill, err) < 0)
+		rc = err->code;
+	if (rc >= 0 && !o->fill && !o->verify && !sc_stop_signal())
 		sc_history_warn_of_outages(&local.replay, o->consumer.cursor != NULL);
+	sc_fill_free(local.replay.fill);
+	sc_history_close(fill.other.history);
+	sc_history_close(fill.own.history);
+	sc_jq_free(fill.key);
 	return sc_local_close(&local, rc, err);
 }
 

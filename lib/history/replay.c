@@ -10,6 +10,7 @@
 
 #include "cli/append.h"
 #include "cli/meter.h"
+#include "history/fill.h"
 #include "history/latest.h"
 #include "history/pace.h"
 #include "history/reverse.h"
@@ -108,7 +109,8 @@ static int print(struct printer *p, struct sc_span lines, uint64_t offset, struc
 	int rc;
 
 	if (consumer) /* the offsets of several logs are not one sequence */
-		return consumer->put(consumer->arg, lines, p->o->count == 1 ? offset : 0, err);
+		return consumer->put(consumer->arg, lines,
+				     p->o->count == 1 && !p->o->fill ? offset : 0, err);
 	if (lines.len >= DIRECT) {
 		rc = flush(p, err);
 		return rc < 0 ? rc : write_lines(p, lines, err);
@@ -187,14 +189,17 @@ static int format(const struct printer *p, const struct sc_source *s, struct sc_
 		line->data[line->len - 1] = '\n';
 		return 0;
 	}
-	if (!p->o->names && !rows->times)
+	if (!p->o->names && !rows->times && !p->o->fill)
 		return sc_bytes_put(line, s->line.data, s->line.len);
 	if (sc_bytes_reserve(line, s->label.len + s->row.msg.len + 64) < 0)
 		return SC_E_NOMEM;
 	sc_bytes_putc(line, '[');
 	if (p->o->names)
 		SC_BYTES_JOIN(line, sc_bytes_span(&s->label), SC_SPAN(","));
-	sc_bytes_put_u64(line, s->row.offset);
+	if (p->o->fill && !p->o->names)
+		sc_bytes_puts(line, "null");
+	else
+		sc_bytes_put_u64(line, s->row.offset);
 	if (rows->times) {
 		sc_bytes_putc(line, ',');
 		sc_bytes_put_i64(line, s->time_us);
@@ -308,6 +313,27 @@ static int merge(struct printer *p, struct sc_err *err)
 	return rc < 0 ? rc : report_position(p, p->o->sources, err);
 }
 
+static int print_filled(struct printer *p, struct sc_err *err)
+{
+	struct sc_source *s = p->o->sources;
+	const struct sc_source *added;
+	int rc = advance(p, s, err);
+
+	while (rc >= 0 && running(p) && (rc = sc_fill_next(p->o->fill, &added, err)) >= 0) {
+		if (rc == 1) {
+			rc = take_row(p, added, err);
+			continue;
+		}
+		if (s->done)
+			break;
+		if (sc_fill_passes(p->o->fill, s))
+			rc = take_row(p, s, err);
+		if (rc == 0 && running(p) && (rc = sc_source_next(s, err)) == 0)
+			rc = advance(p, s, err);
+	}
+	return MIN(rc, 0);
+}
+
 static int print_reversed(struct printer *p, struct sc_err *err)
 {
 	struct sc_reverse *reverse = sc_reverse_new(p->o->sources);
@@ -416,7 +442,7 @@ int sc_replay_run(struct sc_replay *o, struct sc_err *err)
 		.live = UINT64_MAX,
 		.direct = !o->consumer && o->rows->speed <= 0,
 		.plain = !o->where && !o->unique && !o->time_from && !o->names &&
-			 !o->rows->payload && !o->rows->times,
+			 !o->rows->payload && !o->rows->times && !o->fill,
 		.holding = o->latest != NULL,
 	};
 	uint64_t first;
@@ -438,7 +464,9 @@ int sc_replay_run(struct sc_replay *o, struct sc_err *err)
 	report_path(o, "--latest", o->latest);
 	if (rc == 0 && o->latest && o->follow)
 		rc = sc_history_bounds(o->sources->history, &first, &p.live, err);
-	if (rc == 0)
+	if (rc == 0 && o->fill)
+		rc = print_filled(&p, err);
+	else if (rc == 0)
 		rc = o->reverse ? print_reversed(&p, err) : merge(&p, err);
 	o->printed = wanted - p.left;
 	for (size_t i = 0; i < o->count; i++)

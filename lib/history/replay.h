@@ -33,6 +33,7 @@ struct sc_replay {
 	bool names;                   /* lines start with their source's name; required for several */
 	bool contiguous;              /* an offset gap is an error instead of a warning */
 	bool reverse;                 /* newest first; see history/reverse.h */
+	struct sc_fill *fill;         /* adds rows to the only source (history/fill.h); may be NULL */
 	bool shares_terminal;         /* with the progress line, which is erased for each write */
 	struct sc_follow *follow;     /* wait for more rows of the only source; may be NULL */
 	int out_fd;                   /* errors call it standard output */

@@ -74,7 +74,7 @@ static bool needs_commits(const struct sc_replay *o)
 {
 	const struct sc_selection *rows = o->rows;
 	bool selects_by_time = rows->range.since_given || rows->range.until_given || o->unique;
-	bool orders_by_time = o->count > 1 || o->time_from || rows->speed > 0;
+	bool orders_by_time = o->count > 1 || o->fill || o->time_from || rows->speed > 0;
 
 	return selects_by_time || orders_by_time || rows->times || o->latest || o->consumer;
 }
