@@ -269,7 +269,7 @@ static int say_end(const struct opts *o, const struct sc_source *s, struct sc_er
 	if (o->rows.range.to_given && o->rows.range.to >= next)
 		sc_say(SC_NOTICE, "'%s' ends before offset %llu", sc_history_name(s->history),
 		       (unsigned long long)next);
-	else if (s->from >= s->end && first < next && !o->consumer.cursor && !o->fill)
+	else if (s->from >= s->end && first < next && !o->consumer.cursor)
 		sc_say(SC_NOTICE, "'%s' has no rows in that range; %s", sc_history_name(s->history),
 		       sc_plural_range("it holds only row", "it holds", first, next - 1, false,
 				       SC_PLURAL_BUFFER));
@@ -322,10 +322,12 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 		if (rc < 0 && o->verify && (rc == SC_E_DATA || sc_err_has_cause(err, SC_CAUSE_GAP)))
 			rc = sc_history_select_to_verify(s->history, rows, &s->from, &s->end, err);
 	}
-	for (size_t i = 0; rc == 0 && i < count; i++)
+	for (size_t i = 0; rc == 0 && !o->fill && i < count; i++)
 		rc = say_end(o, &local.replay.sources[i], err);
 	if (rc == 0) /* also of no row there is a hash */
 		rc = o->verify ? verify(o, local.replay.sources, err) : sc_local_run(&local, err);
+	if (rc == 0 && o->fill && !local.replay.printed) /* an empty range may lie in an outage */
+		rc = say_end(o, local.replay.sources, err);
 	if (rc >= 0 && o->fill && !sc_stop_signal() && sc_fill_report(local.replay.fill, err) < 0)
 		rc = err->code;
 	if (rc >= 0 && !o->fill && !o->verify && !sc_stop_signal())

@@ -96,6 +96,7 @@ static int plan_group(struct sc_fill *f, struct sc_err *err)
 	int rc;
 
 	f->stretches.count = f->inserts.count = f->taken.count = f->inserted = 0;
+	f->first_period = f->periods.count;
 	rc = sc_fill_compare(f, group, err);
 	return rc < 0 ? rc : sc_fill_plan(f, group, err);
 }
@@ -115,6 +116,15 @@ static int begin_insert(struct sc_fill *f, const struct sc_fill_insert *insert, 
 				     last_taken ? MIN(end, last_taken->first) : end, err);
 }
 
+/* As after a restore, or an accepted loss. */
+static void note_offset_gap(struct sc_fill *f)
+{
+	for (size_t i = f->first_period; i < f->periods.count; i++) {
+		f->periods.items[i].state = SC_FILL_MISSED;
+		f->periods.items[i].reason = "the other log has an offset gap there";
+	}
+}
+
 /* 1 with the next selected row of INSERT, or 0 at its end. */
 static int continue_insert(struct sc_fill *f, const struct sc_fill_insert *insert,
 			   struct sc_err *err)
@@ -129,6 +139,8 @@ static int continue_insert(struct sc_fill *f, const struct sc_fill_insert *inser
 		const int64_t aligned_us = MIN(s->time_us + insert->ahead_us, latest_us);
 		bool matches = true;
 
+		if (s->gaps.count)
+			note_offset_gap(f);
 		if (!key || sc_ranges_reach(&f->taken, s->row.offset) > s->row.offset)
 			continue;
 		s->time_us = f->floor_us = MAX(f->floor_us, MAX(aligned_us, insert->earliest_us));
@@ -142,6 +154,8 @@ static int continue_insert(struct sc_fill *f, const struct sc_fill_insert *inser
 		if (rc >= 0 && matches)
 			return 1;
 	}
+	if (s->done && s->gaps.next < s->end)
+		note_offset_gap(f);
 	f->is_inserting = false;
 	f->inserted++;
 	return MIN(rc, 0);

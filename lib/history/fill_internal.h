@@ -92,14 +92,14 @@ struct sc_fill {
 	SC_FILL_LIST(struct sc_fill_stretch) stretches;
 	SC_FILL_LIST(struct sc_fill_insert) inserts; /* the last one only marks the end */
 	struct sc_ranges taken; /* the other log's rows that have a twin, or may be stale */
-	size_t inserted;
+	size_t inserted, first_period;
 	bool is_inserting;
 	/* Of the replay. */
 	int64_t floor_us, printed_us; /* the last inserted row, and the last selected one */
 	uint64_t rows;
 	SC_FILL_LIST(struct sc_fill_period) periods;
 	struct sc_err difference; /* the first; code 0: none */
-	bool has_anchor, lacks_anchor;
+	bool has_key, has_anchor, lacks_anchor;
 };
 
 int sc_fill_load_seams(struct sc_fill_log *log, struct sc_err *err);

@@ -229,32 +229,48 @@ static bool add_common_part(struct plan *p, size_t n, const struct sc_fill_seam 
 		other->is_resumed ? SC_FILL_UNCONFIRMED : SC_FILL_MISSED, "neither log covers it"
 	};
 
+	if (both.ended_us > SC_FILL_NEVER / 2 && p->f->until_us == INT64_MAX &&
+	    p->f->since_us < both.began_us)
+		return false; /* both have ended, and so has the range */
 	if (both.began_us < both.ended_us)
 		add_period(p, &p->seams[n], both);
 	return both.began_us < both.ended_us;
+}
+
+/* Of the other log's first row from OFFSET on. */
+static int64_t time_at(struct plan *p, uint64_t offset)
+{
+	struct sc_fill_log *other = &p->f->other;
+	uint64_t key;
+
+	if (p->rc == 0)
+		p->rc = sc_fill_scan(other, offset, offset + 1, p->err);
+	if (p->rc == 0 && sc_fill_scan_next(p->f, other, &key, p->err) < 0)
+		p->rc = p->err->code;
+	return other->source.time_us;
 }
 
 /* The times before the other log's first row and after its last count as its outages. */
 static bool add_common_parts(struct plan *p, size_t n)
 {
 	struct sc_fill_log *other = &p->f->other;
-	bool has_any = add_common_part(p, n,
-				       &(struct sc_fill_seam){ .ended_us = other->start.ended_us });
-	uint64_t last = 0, key;
+	struct sc_fill_seam before = { .ended_us = other->start.ended_us },
+			    after = { .ended_us = SC_FILL_NEVER };
+	uint64_t last = 0;
+	bool has_any;
 
+	if (!other->has_outages)
+		return false;
+	if (n < p->first_anchored)
+		before.ended_us = time_at(p, offset_at(p, 0));
+	has_any = add_common_part(p, n, &before);
 	for (size_t i = 0; i < other->seams.count; i++)
 		has_any |= add_common_part(p, n, &other->seams.items[i]);
-	if (!other->has_outages || n < p->last_anchored || p->end < other->next || has_any ||
-	    p->rc < 0)
+	if (n < p->last_anchored || p->end < other->next || has_any || p->rc < 0)
 		return has_any;
 	p->rc = sc_history_last(other->source.history, 1, &last, p->err);
-	if (p->rc == 0)
-		p->rc = sc_fill_scan(other, last, last + 1, p->err);
-	if (p->rc == 0 && sc_fill_scan_next(p->f, other, &key, p->err) < 0)
-		p->rc = p->err->code;
-	return add_common_part(p, n,
-			       &(struct sc_fill_seam){ .began_us = other->source.time_us + 1,
-						       .ended_us = SC_FILL_NEVER });
+	after.began_us = time_at(p, last) + 1;
+	return add_common_part(p, n, &after);
 }
 
 static const char *find_doubt(const struct plan *p, size_t n, uint64_t from, uint64_t end)
@@ -278,8 +294,9 @@ static void judge_seam(struct plan *p, size_t n, uint64_t from, uint64_t end)
 
 	if (p->lacks_rows) {
 		whole.state = SC_FILL_MISSED;
-		whole.reason = "the other log lacks some of this log's messages, so it may have "
-			       "fewer channels";
+		whole.reason =
+			"the other log lacks some of this log's messages, so it may have fewer "
+			"channels; if those are heartbeats, let --fill-key return null for them";
 	} else if (!add_common_parts(p, n) && !whole.reason) {
 		whole.state = SC_FILL_FILLED;
 	}
@@ -305,10 +322,13 @@ static void add_inserts(struct plan *p)
 		const struct sc_fill_insert insert = { p->seams[n].offset, from,
 						       p->stretches[n].last_us,
 						       p->stretches[n].ahead_us };
+		const bool has_expired = p->seams[n].last_offset <=
+					 f->own.first; /* no row precedes it */
 		const uint64_t end = n + 1 < p->group->count ? find_cut(p, n + 1) : p->end;
 
-		judge_seam(p, n, from, end);
-		if (p->rc == 0)
+		if (!has_expired)
+			judge_seam(p, n, from, end);
+		if (!has_expired && p->rc == 0)
 			p->rc = SC_FILL_PUSH(f->inserts, insert, p->err);
 		from = end;
 	}

@@ -37,9 +37,14 @@ static void explain_refusals(const struct sc_fill *f)
 		sc_err_set(&warning, SC_E_DATA, SC_FILL_TRIED,
 			   "the two logs have no message in common around them");
 		sc_err_on(&warning, "from log", sc_history_name(f->other.source.history));
-		sc_err_next(&warning,
-			    "check that both recorded the same feed at that time; if their bytes "
-			    "differ, give --fill-key a jq program that identifies each message");
+		sc_err_next(
+			&warning, "%s",
+			f->key && !f->has_key
+				? "correct --fill-key, which failed or returned null for every row"
+				: "check that both have the same feed around that time, with "
+				  "clocks at most five minutes apart; an import must overlap the "
+				  "log; if their bytes differ, let --fill-key identify each "
+				  "message");
 	} else {
 		return;
 	}
@@ -56,6 +61,14 @@ static int64_t range_end_us(const struct sc_fill *f)
 	return rows->range.until_given ? f->until_us : SC_FILL_NEVER;
 }
 
+/* Every stopped capture has an open outage. It counts as far as it was filled, unless more was expected. */
+static int64_t open_end_us(const struct sc_fill *f, const struct sc_fill_period *p)
+{
+	const bool lacks_rows = f->difference.code || f->since_us >= p->began_us;
+
+	return p->state == SC_FILL_MISSED && lacks_rows ? sc_wall_us() : f->floor_us;
+}
+
 int sc_fill_report(struct sc_fill *f, struct sc_err *err)
 {
 	const bool ends_with_rows = range_end_us(f) == SC_FILL_NEVER;
@@ -66,10 +79,10 @@ int sc_fill_report(struct sc_fill *f, struct sc_err *err)
 		struct sc_fill_period p = f->periods.items[i];
 
 		if (p.ended_us > SC_FILL_NEVER / 2 && ends_with_rows) /* it is open */
-			p.ended_us = f->floor_us;
+			p.ended_us = open_end_us(f, &p);
 		p.began_us = MAX(p.began_us, f->since_us);
 		p.ended_us = MIN(p.ended_us, range_end_us(f));
-		if (p.began_us > p.ended_us)
+		if (p.began_us > p.ended_us || p.began_us >= f->until_us)
 			continue;
 		counts[p.state]++;
 		if (p.state != SC_FILL_FILLED)

@@ -35,6 +35,7 @@ int sc_fill_scan(struct sc_fill_log *log, uint64_t from, uint64_t end, struct sc
 	s->done = from >= end;
 	log->is_reading = true;
 	rc = sc_source_init(s, err);
+	s->gaps.next = from;
 	if (rc == 0 && !s->done)
 		rc = sc_history_begin(s->history, from, end, err);
 	return sc_source_explain(s, false, rc, err);
@@ -68,5 +69,6 @@ int sc_fill_scan_next(struct sc_fill *f, struct sc_fill_log *log, uint64_t *ret_
 		rc = sc_jq_map(f->key, s->row.msg, add_to_key, ret_key, err);
 	if (rc == SC_E_DATA)
 		*ret_key = 0;
+	f->has_key |= *ret_key != 0;
 	return rc < 0 && rc != SC_E_DATA ? rc : 1;
 }

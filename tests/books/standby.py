@@ -68,7 +68,7 @@ def findings(run, is_busy):
 
 
 def check_books(simulator, lines, feed):
-    """Captures the rows of a run with a stall in the middle of the recording, and compares their books with the venue's checksums."""
+    """The books of a run with a stall in the middle of the recording must match the venue's checksums."""
     (run,) = simulate(simulator, lines, 1, 1, "rows")
     assert run.counts["switches"] == 1
     feed.load(run.rows)

@@ -133,5 +133,6 @@ def encode(lines):
     numbers = {channel: number for number, channel in enumerate(dict.fromkeys(line.channel for line in lines))}
     copies = collections.Counter(line.text for line in lines)
     return "".join(
-        f"{round(line.seconds * 1e6)} {numbers[line.channel]} {line.role} {copies[line.text] > 1:d} {line.text}\n" for line in lines
+        f"{round(line.seconds * 1e6)} {numbers[line.channel]} {line.role} {copies[line.text] > 1:d} {line.text}\n"
+        for line in lines
     )

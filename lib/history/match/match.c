@@ -63,6 +63,7 @@ int sc_match_begin(struct sc_match *m)
 			*key = (struct sc_match_key){ .entry.hash = row->key };
 			sc_table_add(&m->table, &key->entry);
 		}
+		row->is_stray = false;
 		row->twin = NULL;
 		row->next = key->own;
 		key->own = row;
@@ -131,9 +132,9 @@ static bool may_be_replay(const struct sc_match *m, const struct sc_match_row *r
 
 /*
  * If the other side lacks a row, a copy from another time can pass for its twin, but is out of order.
- * Clears such anchors, from the one at START on in the direction of STEP.
+ * Marks such anchors, from the one at START on in the direction of STEP.
  */
-static void clear_strays(struct sc_match *m, size_t start, int step)
+static void mark_strays(struct sc_match *m, size_t start, int step)
 {
 	int64_t reached_us = step * m->anchors[start]->twin->time_us;
 
@@ -150,7 +151,7 @@ static void clear_strays(struct sc_match *m, size_t start, int step)
 			reached_us = MAX(reached_us, at_us);
 			continue;
 		}
-		m->anchors[i] = NULL;
+		row->is_stray = true;
 		if (!may_be_replay(m, row) && at_us < reached_us - SC_MATCH_APART_US) {
 			row->twin->twin = NULL;
 			row->twin = NULL;
@@ -167,10 +168,10 @@ static void choose_anchors(struct sc_match *m)
 	m->ahead_us = ahead_us(usual);
 	while (m->anchors[start] != usual)
 		start++;
-	clear_strays(m, start, 1);
-	clear_strays(m, start, -1);
+	mark_strays(m, start, 1);
+	mark_strays(m, start, -1);
 	for (size_t i = 0; i < m->anchor_count; i++)
-		if (m->anchors[i])
+		if (!m->anchors[i]->is_stray)
 			m->anchors[kept++] = m->anchors[i];
 	m->anchor_count = kept;
 }

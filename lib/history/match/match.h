@@ -22,6 +22,7 @@ struct sc_match_row {
 	int64_t time_us;
 	bool is_opening; /* it may be a snapshot of its connection, or a replay */
 	/* Set by sc_match_pair. */
+	bool is_stray;             /* it is unique, but no anchor */
 	struct sc_match_row *twin; /* or NULL */
 	struct sc_match_row *next; /* on its side, with its key */
 	int64_t aligned_us;        /* by the other recording's clock */
