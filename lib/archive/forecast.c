@@ -114,7 +114,8 @@ static void plan_object(const struct sc_forecast *f, struct plan *plan,
 		return;
 	}
 	plan_range(f, plan, item, body, item->bytes);
-	plan_chunks(f, plan, item, 0, item->last < f->end ? body : MIN(body, SC_FORECAST_CHUNK));
+	if (item->last < f->end) /* otherwise only its index shows how much is wanted */
+		plan_chunks(f, plan, item, 0, body);
 }
 
 /* The reader is about to read the current object: its TAIL, or else at position AT. */
@@ -162,7 +163,7 @@ void sc_forecast_opened(struct sc_forecast *f, const struct sc_segment *segment)
 	const struct sc_segment_frame *last = f ? sc_segment_frame_of(segment, f->end - 1) : NULL;
 
 	if (last)
-		f->wanted_bytes = MIN(f->wanted_bytes, roundup(last->at + 1, SC_FORECAST_CHUNK));
+		f->wanted_bytes = MIN(f->wanted_bytes, last->at + last->packed + last->table);
 }
 
 void sc_forecast_filter(struct sc_forecast *f, bool skipped)

@@ -257,6 +257,18 @@ int sc_segment_find(struct sc_segment *s, uint64_t offset, struct sc_segment_pla
 	return 1;
 }
 
+/* A search needs one frame, so it does not download the following ones. */
+static int load_alone(struct sc_segment *s, size_t index, struct sc_err *err)
+{
+	const size_t ahead = s->source.ahead;
+	int rc;
+
+	s->source.ahead = 0;
+	rc = load(s, index, err);
+	s->source.ahead = ahead;
+	return rc;
+}
+
 int sc_segment_find_time(struct sc_segment *s, int64_t when_us, struct sc_segment_place *ret_place,
 			 struct sc_err *err)
 {
@@ -268,7 +280,7 @@ int sc_segment_find_time(struct sc_segment *s, int64_t when_us, struct sc_segmen
 		return 0;
 	}
 	sc_segment_seek(s, s->frames[index].first);
-	rc = load(s, index, err);
+	rc = load_alone(s, index, err);
 	if (rc < 0)
 		return rc;
 	while (s->decoded.commits[i].appended_us < when_us)
@@ -288,7 +300,7 @@ int sc_segment_find_row(struct sc_segment *s, uint64_t n, struct sc_segment_plac
 		return 0;
 	}
 	sc_segment_seek(s, s->frames[index].first);
-	rc = load(s, index, err);
+	rc = load_alone(s, index, err);
 	if (rc < 0)
 		return rc;
 	for (n -= s->frames[index].rows_before; n >= s->decoded.commits[i].rows; i++)
