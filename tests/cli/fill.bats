@@ -7,6 +7,7 @@ load ../interop/s3mock
 load damage
 
 EPOCH=1700000000
+HEARTBEATS='., (select(.n % 10 == 5) | {beat: .n})'
 
 setup_file() {
 	cd "$BATS_FILE_TMPDIR" || return
@@ -120,6 +121,8 @@ checksums() { find "$@" -type f ! -name '*lock*' -exec cksum {} + | sort; }
 	completes 205-209 a --fill b --since "$(at 205)" --until "$(at 210)"
 	completes 405-600 a --fill b --since "$(at 405)"
 	completes 1-209 a --fill b --until "$(at 210)"
+	gives '' a --fill b --since "$(at 900)"
+	has err 'no rows in that range'
 }
 
 @test "--where and --count apply to the rows of both logs" {
@@ -147,12 +150,19 @@ checksums() { find "$@" -type f ! -name '*lock*' -exec cksum {} + | sort; }
 }
 
 @test "recordings with their own heartbeats are declined, until --fill-key ignores those" {
-	map='., (select(.n % 10 == 5) | {beat: .n})' record c 1-600
+	map=$HEARTBEATS record c 1-600
 	gives '1-200 221-400 411-600' a --fill c
 	has err '{"beat":'
 	has err --fill-key
 	completes 1-600 a --fill c --fill-key .n
 	completes 1-600 a --fill c --fill-key 'select(.beat | not)'
+}
+
+@test "heartbeats that only the first log has leave its outage missed, until --fill-key ignores them" {
+	map=$HEARTBEATS record c 1-200 221-600
+	remains 'missed 200-221' c --fill b
+	has err --fill-key
+	completes 1-600 c --fill b --fill-key .n --where .n
 }
 
 @test "--fill-key pairs messages whose bytes differ, and inserted rows keep theirs" {
@@ -240,6 +250,13 @@ checksums() { find "$@" -type f ! -name '*lock*' -exec cksum {} + | sort; }
 	run -79 sc-catchup c --fill b --until "$(at 700)" --contiguous
 }
 
+@test "an open outage remains missed if it is declined, or if the range begins after both logs" {
+	stopped=1 record c 1-500
+	map=$HEARTBEATS record d 1-600
+	run -79 sc-catchup c --fill d --contiguous
+	run -79 sc-catchup c --fill b --since "$(at 700)" --contiguous
+}
+
 @test "an unrelated log, one of another time and an empty one add no row" {
 	map='{other: .n}' record unrelated 1-600
 	record later 5001-5100
@@ -308,6 +325,8 @@ checksums() { find "$@" -type f ! -name '*lock*' -exec cksum {} + | sort; }
 @test "rows that were trimmed from the first log do not return" {
 	sc-log trim a --before 199
 	completes 199-600 a --fill b
+	sc-log trim a --before 201
+	sc-catchup a --fill b --payload --count 1 | jq -e '.n > 200'
 	sc-log trim a --before 205
 	completes 225-600 a --fill b
 	gives 225-600 a --fill b --since "$(at 225)"
