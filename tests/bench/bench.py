@@ -26,6 +26,7 @@ from cluster import bench_cluster
 from durable import PARTS, PEER_NAMES, bench_durable
 from durable_ext4 import bench_durable_ext4
 from feeds import bench_feeds
+from fill import bench_fill
 from books import bench_books
 from local_segments import bench_local_segments
 from merge import bench_merge
@@ -564,11 +565,12 @@ BENCHES = {"fanout": bench_fanout, "lagging": bench_lagging, "bulk": bench_bulk,
            "search": lambda b: bench_search(b, record, missing),
            "questions": lambda b: bench_questions(b, record),
            "merge": lambda b: bench_merge(b, record),
+           "fill": lambda b: bench_fill(b, record),
            "sub": lambda b: bench_sub(b, record, missing), "idle": lambda b: bench_idle(b, record, missing),
            "arrow": lambda b: bench_arrow(b, record, missing),
            **pipeline_benches(record, missing)}
 # These must fit into 22 minutes on two cores.
-DEFAULT_GROUPS = ("capture", "standby", "append", "bulk", "durable", "transfer", "search", "s3_replay", "questions", "streams")
+DEFAULT_GROUPS = ("capture", "standby", "append", "bulk", "durable", "transfer", "search", "s3_replay", "fill", "questions", "streams")
 
 
 def main():

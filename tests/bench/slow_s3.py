@@ -3,7 +3,7 @@
     slow_s3.py DIRECTORY DELAY_MS
 
 DIRECTORY is the only bucket, under any name, and must not change. Signatures are not verified.
-The port is printed on standard output.
+The port is printed on standard output. GET /?served returns how many bytes of objects were requested so far.
 """
 
 import asyncio
@@ -15,6 +15,7 @@ from urllib.parse import parse_qsl, unquote, urlsplit
 ROOT, DELAY_S = Path(sys.argv[1]), int(sys.argv[2]) / 1000
 FILES = sorted(file for file in ROOT.rglob("*") if file.is_file())
 SIZES = {str(file.relative_to(ROOT)): file.stat().st_size for file in FILES}
+served: list[int] = []
 
 
 def headers(status: str, length: int, more: str = "") -> bytes:
@@ -46,6 +47,7 @@ async def send_object(request: str, key: str, writer: asyncio.StreamWriter) -> N
     length = last + 1 - first
     writer.write(headers(status, length, more))
     if request.startswith("GET") and not writer.is_closing():
+        served.append(length)
         with (ROOT / key).open("rb") as file:
             await asyncio.get_running_loop().sendfile(writer.transport, file, first, length)
 
@@ -58,7 +60,7 @@ async def serve(reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> N
             url = urlsplit(request.split()[1])
             key = unquote(url.path)[1:].partition("/")[2]
             if not key:
-                body = listing(dict(parse_qsl(url.query)))
+                body = b"%d" % sum(served) if url.query == "served" else listing(dict(parse_qsl(url.query)))
                 writer.write(headers("200 OK", len(body)) + body)
             elif key in SIZES:
                 await send_object(request, key, writer)
