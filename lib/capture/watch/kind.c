@@ -202,7 +202,8 @@ static void note_data(struct sc_kinds *kinds, enum sc_side side, struct sc_kind 
 		return;
 	kind->sides[side].has_data = true;
 	from->newest_us = now_us;
-	from->has_surprise |= !kind->awaited && now_us - from->begun_us > SC_WATCH_SETTLE_US;
+	from->has_surprise |= is_certain && !kind->awaited &&
+			      now_us - from->begun_us > SC_WATCH_SETTLE_US;
 }
 
 static void note_interval(struct sc_kind *kind, int64_t interval_us)
