@@ -19,9 +19,17 @@ receive() {
 
 seal_month() { "${with_clock[@]}" sc-seal month --force "$@"; }
 
+# It allows a moment for the messages of other channels that are still under way.
+has_heard_last_row() {
+	local heard_us
+
+	heard_us=$(grep -aoP '"heard_us":\K\d+' month/.status/capture) || return
+	((heard_us > $(od -An -td8 -N8 clock) - 1000000))
+}
+
 # A capture that stopped normally would count the last skipped hours as a suspension.
 kill_capture() {
-	wait_for grep -a "\"heard_us\":$(od -An -td8 -N8 clock | tr -d " ")" month/.status/capture
+	wait_for has_heard_last_row
 	stop capture KILL
 }
 
@@ -44,7 +52,8 @@ record_month() {
 	start feed "$SC_TESTS/cli/peer.py" "${steps[@]}"
 	wait_for test -s feed.out
 	shift_clock $((-20 * 86400))
-	capture=("${with_clock[@]}" sc-capture "ws://127.0.0.1:$(head -n 1 feed.out)/" --log month --sequence .n)
+	# No ping is answered in the skipped hours, so with pings they would be part of the next outage.
+	capture=("${with_clock[@]}" sc-capture "ws://127.0.0.1:$(head -n 1 feed.out)/" --log month --sequence .n --ping none)
 	start capture "${capture[@]}"
 	receive 0 1
 	receive 120 2
