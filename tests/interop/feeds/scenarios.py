@@ -24,13 +24,17 @@ from mock import SECRET, Violation, require, serve_http, text
 from websockets.exceptions import ConnectionClosed
 
 FEEDS = Path(__file__).resolve().parents[3] / "examples/feeds"
-RECIPES = sorted(path.stem for path in FEEDS.glob("*.options") if path.stem != "mock")  # see tests/package
+MOCKS = vars(vendors) | vars(resumable) | vars(books)
 TIMERS = {"--heartbeat-every": "50ms", "--ping": "50ms", "--idle": "1h"}
 ORIGIN = re.compile(r"\w+://[\w.:-]+")
 
 
 def mock_class(name):
-    return (vars(vendors) | vars(resumable) | vars(books))[name.title().replace("-", "")]
+    return MOCKS.get(name.title().replace("-", ""))
+
+
+# The others run against real programs, as the table in the README lists; for "mock", see tests/package.
+RECIPES = sorted(path.stem for path in FEEDS.glob("*.options") if path.stem != "mock" and mock_class(path.stem))
 
 
 def read_options(path):
