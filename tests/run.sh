@@ -26,6 +26,7 @@
 # SC_TEST_LIMIT_S replaces the time limits of files and cases. SC_FAILED_LIST is a file to which the failures are appended.
 # --skip omits the files that SUITE/NAME would select.
 # SC_CLI_PATH precedes PATH in the cli suite: a directory with a jq that starts faster than version 1.6, for example.
+# Tests inherit only the variables that tests/lib/environment.bash lists.
 #
 # One job more runs at once than there are cores (SC_TEST_JOBS): they often wait for each other's ends. A file that says
 # "# run: alone" or "// run: alone" near its top has the machine to itself, when all others are through. Those that say
@@ -46,12 +47,6 @@ export ASAN_OPTIONS=${ASAN_OPTIONS:-abort_on_error=0:detect_leaks=1:strict_strin
 export UBSAN_OPTIONS=${UBSAN_OPTIONS:-print_stacktrace=1:halt_on_error=1}
 # One test that hangs ends with its name, before its file's time is up.
 export BATS_TEST_TIMEOUT=${SC_TEST_LIMIT_S:-${BATS_TEST_TIMEOUT:-240}}
-export -n SC_FAILED_LIST # not for the runs that a test starts
-# The users' own settings are not the tests'.
-for name in $(compgen -e | grep '^SC_.*_OPTIONS$'); do
-	unset "$name"
-done
-unset http_proxy https_proxy all_proxy no_proxy HTTP_PROXY HTTPS_PROXY ALL_PROXY NO_PROXY "${!AWS_@}" "${!SC_S3_@}"
 
 work=$(mktemp -d "${TMPDIR:-/tmp}/sc-tests.XXXXXX")
 chmod 711 "$work" # some tests become a user with fewer rights
@@ -276,6 +271,8 @@ add_suite() {
 
 # --- running ----------------------------------------------------------------------------------------------------
 
+source tests/lib/environment.bash
+
 # A regular expression for the cases that contain --case and are not in SC_TEST_OMIT. bats has no negative filter.
 bats_filter() { # FILE
 	cases_of "$1" | grep -vxF -e "$SC_TEST_OMIT" | grep -F -e "$case_text" | sed 's/[][\\.*^$+?(){}|]/\\&/g' | paste -sd '|'
@@ -284,7 +281,7 @@ bats_filter() { # FILE
 # The command of a job, in its own folder under $work; output goes to $work/N.out.
 launch() { # N SUITE NAME LIMIT KIND FILE
 	local n=$1 suite=$2 name=$3 limit=$4 kind=$5 file=$6
-	local -a command
+	local -a command environment
 	local -x SC_TEST_OMIT=${omitted_of[$suite/$name]} SC_ROOT=$root
 
 	[[ $suite != previous ]] || SC_ROOT=$work/previous
@@ -321,9 +318,10 @@ launch() { # N SUITE NAME LIMIT KIND FILE
 		export PATH=$SC_BUILD/bin:$PATH
 		# Reports go to files, so that a race in a background server fails the job too.
 		export TSAN_OPTIONS="die_after_fork=0:suppressions=$SC_ROOT/tests/tsan.supp:log_path=$work/$n.race:${TSAN_OPTIONS-}"
+		select_environment "$suite/$name"
 		# The trap keeps the shell waiting, so that timeout can still kill a command that ignores SIGTERM.
-		exec timeout -k 10 "$limit" bash -c 'trap : TERM; "$@"; status=$?; times >"$0"; exit $status' \
-			"$work/$n.cpu" "${command[@]}"
+		exec env -i "${environment[@]}" timeout -k 10 "$limit" \
+			bash -c 'trap : TERM; "$@"; status=$?; times >"$0"; exit $status' "$work/$n.cpu" "${command[@]}"
 	) </dev/null >"$work/$n.out" 2>&1 &
 	pid_job[$!]="$n|$suite|$name|$limit|$kind|$EPOCHREALTIME|$file"
 }

@@ -6,7 +6,7 @@ setup() {
 	sc_setup
 	mkdir -p tests/{cli,lib,released} examples/{systemd,books} completions lib/sc build/bin
 	touch lib/sc/libsc.map
-	(cd "$SC_ROOT" && cp --parents -t "$OLDPWD" tests/run.sh tests/lib/tiers.bash tests/released/{checkout.sh,accept.py})
+	(cd "$SC_ROOT" && cp --parents -t "$OLDPWD" tests/run.sh tests/lib/{tiers,environment}.bash tests/released/{checkout.sh,accept.py})
 	printf '%s\n' 'quick long long cli/*' 'long release release cli/a: slow (very*' 'release - - toolchain/*' >tests/tiers.txt
 	# These cases can end before the watchdog of bats 1.11 has set its trap, and bats then waits for the whole time limit.
 	sed -i 's/^export BATS_TEST_TIMEOUT=.*/unset BATS_TEST_TIMEOUT/' tests/run.sh
@@ -38,7 +38,7 @@ release() {
 	git tag v1
 }
 
-runner() { env -i PATH="${PATH//"$BATS_LIBEXEC:"/}" SC_PREVIOUS=v1 tests/run.sh "$@" 3>&-; }
+runner() { env -i "${settings[@]}" PATH="${PATH//"$BATS_LIBEXEC:"/}" SC_PREVIOUS=v1 tests/run.sh "$@" 3>&-; }
 
 @test "each case runs in one tier, and a file without a case in the tier is not listed" {
 	run -0 runner --tier quick
@@ -124,6 +124,28 @@ runner() { env -i PATH="${PATH//"$BATS_LIBEXEC:"/}" SC_PREVIOUS=v1 tests/run.sh 
 	sed -i /setup:/d tests/interop/a.bats
 	run -65 runner interop/a
 	[[ $output == "tests/interop/a.bats: add a line '# setup: SET...'"* ]]
+}
+
+@test "tests inherit only the listed variables, and installers also those for their registries" {
+	local own=(PYTHONUNBUFFERED=1 TZ=JST-9 LANG=POSIX LC_ALL=C TERM=dumb SC_LOG_OPTIONS=-q SC_TOKEN=t AWS_PROFILE=p UNKNOWN=1
+		'BASH_FUNC_own%%=() {  :; }')
+	local registry=({https_proxy,PIP_INDEX_URL,npm_config_registry,GOPROXY}'=http://127.0.0.1:1' SSL_CERT_FILE=ca.pem)
+	local settings=("${own[@]}" "${registry[@]}" 'SC_ROUNDS=1 2' no_proxy=mirror) setting
+
+	interop_file a venv 'env >"$SC_ROOT/test.env"'
+	echo 'env >"$SC_ROOT/setup.env"' >>tests/interop/setup.sh
+	sed s/test.env/package.env/ tests/interop/a.bats | install -D /dev/stdin tests/package/a.bats
+	echo 'long - - package/*' >>tests/tiers.txt
+	run -0 runner interop package
+	grep -x 'SC_ROUNDS=1 2' test.env
+	grep -x LANG=C.UTF-8 test.env
+	grep '^no_proxy=mirror,.*127.0.0.1' package.env
+	for setting in "${own[@]}"; do
+		run -1 grep "^${setting%% *}" {test,setup,package}.env
+	done
+	for setting in "${registry[@]}"; do
+		[[ $(grep -lxF "$setting" {test,setup,package}.env) == $'setup.env\npackage.env' ]]
+	done
 }
 
 @test "steps continue after a failure, and all failures are listed at the end" {

@@ -17,7 +17,6 @@ SC_DATA=$SC_TESTS/data
 SC_INTEROP=${SC_INTEROP:-$SC_ROOT/build/interop}
 SC_WAIT_S=${SC_WAIT_S:-60}
 export SC_ROOT SC_BUILD PATH="$SC_BUILD/bin:$PATH"
-unset http_proxy https_proxy all_proxy no_proxy HTTP_PROXY HTTPS_PROXY ALL_PROXY NO_PROXY
 
 sc_setup() {
 	cd "$BATS_TEST_TMPDIR" || return 1
