@@ -13,6 +13,7 @@
 #include "base/file.h"
 #include "base/jsonw.h"
 #include "base/plural.h"
+#include "base/session.h"
 #include "cli/append.h"
 #include "cli/stop.h"
 #include "cli/watchdog.h"
@@ -79,12 +80,12 @@ static void on_backoff(void *arg)
 	e->ended(e->arg, sc_exec_interrupted() ? &e->failure : NULL);
 }
 
-/* A command with a time limit has a process group of its own. */
+/* A command with a time limit has a session of its own. */
 static void on_limit(void *arg)
 {
 	struct sc_exec *e = arg;
 
-	kill(-sc_child_pid(e->child), e->timed_out ? SIGKILL : SIGTERM);
+	(void)sc_session_signal(sc_child_pid(e->child), e->timed_out ? SIGKILL : SIGTERM);
 	e->timed_out = true;
 	sc_timer_start(e->limit, KILL_MS);
 }
@@ -127,7 +128,7 @@ void sc_exec_free(struct sc_exec *e)
 	if (!e)
 		return;
 	if (e->child && e->o.timeout_ms > 0) /* nobody would enforce the limit any more */
-		kill(-sc_child_pid(e->child), SIGTERM);
+		(void)sc_session_signal(sc_child_pid(e->child), SIGTERM);
 	sc_child_free(e->child);
 	sc_timer_free(e->limit);
 	sc_bytes_done(&e->script);
@@ -310,7 +311,8 @@ static int judge_run(struct sc_exec *e, const struct sc_child_end *end)
 
 	sc_timer_stop(e->limit);
 	if (e->timed_out) {
-		kill(-sc_child_pid(e->child), SIGKILL); /* what it has left running */
+		(void)sc_session_signal(sc_child_pid(e->child),
+					SIGKILL); /* what it has left running */
 		return sc_err_set(&e->failure, SC_E_PARTIAL, "cannot finish",
 				  "it exceeded --exec-timeout");
 	}

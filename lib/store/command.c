@@ -9,6 +9,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/session.h"
 #include "cli/words.h"
 #include "net/loop/child.h"
 #include "store/request.h"
@@ -67,7 +68,7 @@ static int collect(pid_t pid, int fd, const struct sc_store_settings *settings,
 		if (rc == 0 && !sc_request_wait(settings, POLL_MS))
 			rc = sc_err_set(err, SC_E_TIMEOUT, TRIED, "stopped on request");
 	}
-	kill(-pid, SIGKILL);
+	(void)sc_session_signal(pid, SIGKILL);
 	TEMP_FAILURE_RETRY(waitpid(pid, NULL, 0));
 	return rc;
 }
