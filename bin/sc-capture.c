@@ -10,6 +10,7 @@
 #include "cli/say.h"
 #include "cli/words.h"
 #include "capture/capture.h"
+#include "capture/split.h"
 #include "capture/template.h"
 #include "log/report/side.h"
 #include "net/ws/opts.h"
@@ -23,7 +24,7 @@ struct opts {
 	struct sc_net_opts net;
 	struct sc_capture_options capture;
 	struct sc_replication_options replication;
-	const char *url;
+	const char *url, *separator;
 	struct sc_opt_list close_codes, reset_codes;
 	int binary, codec;
 	int64_t count, exit_status;
@@ -146,6 +147,11 @@ static const struct sc_opt options[] = {
 	  .arg = "FILE",
 	  .into = offsetof(struct opts, capture.dictionary),
 	  .help = "dictionary for --decode zstd or deflate" },
+	{ .name = "split",
+	  .kind = SC_OPT_TEXT,
+	  .arg = "SEPARATOR",
+	  .into = offsetof(struct opts, separator),
+	  .help = "divide each frame into messages at SEPARATOR" },
 	{ .name = "binary",
 	  .kind = SC_OPT_CHOICE,
 	  .arg = "HOW",
@@ -463,6 +469,9 @@ static int check(const struct opts *o, const struct sc_capture_options *c, struc
 				   needs[i].option, needs[i].requirement);
 			return sc_err_next(err, "see 'sc-capture --help'");
 		}
+	if (o->separator && c->envelope)
+		return sc_opt_clash(err, "cannot start", "--split excludes --envelope",
+				    "remove one of them, or split .data in --map");
 	if (!c->resume.program && !c->resume.start && mentions_cursor(c))
 		sc_say(SC_WARNING, "{cursor} is sent unchanged; add --resume to replace it");
 	if (has_placeholder_in_command(c))
@@ -686,15 +695,16 @@ static int capture(const struct sc_capture_options *c, const struct sc_common *c
 	return rc;
 }
 
-static int run(const void *given, char *const *operands, struct sc_err *err)
+static int record(const struct opts *o, struct sc_span separator, char *const *operands,
+		  struct sc_err *err)
 {
-	const struct opts *o = given;
 	struct sc_capture_options c = o->capture;
 	struct sc_capture_result result = { 0 };
 	int rc;
 
 	c.rows.binary = (enum sc_binary)o->binary;
 	c.codec = (enum sc_codec)o->codec;
+	c.separator = separator;
 	c.count = (uint64_t)o->count;
 	c.exit_is_normal = o->has_exit_status && !o->exit_status;
 	c.standby |= c.standby_url || c.standby_key;
@@ -738,6 +748,18 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 	}
 	return report_losses(&result, c.store.path,
 			     rc == 0 && result.signo ? 128 + result.signo : rc, err);
+}
+
+static int run(const void *given, char *const *operands, struct sc_err *err)
+{
+	const struct opts *o = given;
+	struct sc_bytes separator = { .max = SIZE_MAX / 4 };
+	int rc = o->separator ? sc_split_parse(o->separator, &separator, err) : 0;
+
+	if (rc == 0)
+		rc = record(o, sc_bytes_span(&separator), operands, err);
+	sc_bytes_done(&separator);
+	return rc;
 }
 
 static const struct sc_example examples[] = {

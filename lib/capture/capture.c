@@ -86,14 +86,6 @@ static void on_lasted(void *arg)
 	sc_feed_rows_flush(c);
 }
 
-static void on_message(struct sc_feed_connection *from, const struct sc_client_message *message)
-{
-	if (from->o->standby)
-		sc_feed_standby_take(from, message);
-	else
-		sc_feed_rows_take(from->capture, message, true);
-}
-
 static void on_opened(struct sc_capture *c, const struct sc_client_opened *opened)
 {
 	struct sc_client_opened report = *opened;
@@ -384,7 +376,7 @@ static bool has_failed(const struct sc_capture *c, int rc)
 int sc_capture_run(const struct sc_capture_options *options, struct sc_capture_result *ret_result,
 		   struct sc_err *err)
 {
-	static const struct sc_feed_hooks hooks = { on_opened, on_message, on_ended };
+	static const struct sc_feed_hooks hooks = { on_opened, sc_feed_split_take, on_ended };
 	const char *log = options->store.path;
 	struct sc_feed_connection first = { .client = NULL }, second = first;
 	struct sc_capture c = {
@@ -397,6 +389,8 @@ int sc_capture_run(const struct sc_capture_options *options, struct sc_capture_r
 	sc_notify_init();
 	sc_bytes_init(&c.lines, SIZE_MAX / 4);
 	sc_bytes_init(&c.marks, SIZE_MAX / 4);
+	sc_bytes_init(&c.split.plain, SIZE_MAX / 4);
+	sc_bytes_init(&c.split.output, SIZE_MAX / 4);
 	rc = set_up(&c, err);
 	if (rc == 0 && options->for_ms >= 0)
 		sc_timer_start(c.stop_timer, options->for_ms);
@@ -420,6 +414,8 @@ int sc_capture_run(const struct sc_capture_options *options, struct sc_capture_r
 	sc_mapper_free(c.mapper);
 	sc_bytes_done(&c.lines);
 	sc_bytes_done(&c.marks);
+	sc_bytes_done(&c.split.plain);
+	sc_bytes_done(&c.split.output);
 	sc_bytes_wipe(&c.receipts.waiting);
 	*ret_result = c.result;
 	return rc;

@@ -46,6 +46,7 @@ struct sc_capture_options {
 	struct sc_resume_options resume;
 	enum sc_codec codec;
 	const char *dictionary;
+	struct sc_span separator;         /* of the messages in one frame; or empty */
 	bool sse, envelope;
 	const char *data;                 /* the body of a POST that opens the feed */
 	bool idle_rows;                   /* only printed rows count as activity */

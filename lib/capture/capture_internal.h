@@ -5,7 +5,8 @@
  * chooses its request; stream.c splits an HTTP response into messages; sender.c writes to the feed,
  * and follow.c watches its files; refusal.c follows the replies; command.c runs --source-cmd.
  *
- * For the capture: rows.c turns messages into output; rules.c reacts to them; sequence.c finds gaps,
+ * For the capture: split.c divides frames into messages, and rows.c turns those into output;
+ * rules.c reacts to them; sequence.c finds gaps,
  * and foreign.c shows it the rows of other writers; identity.c tells the feeds of one log apart;
  * monitor.c writes the metrics and the progress line; listening.c and receipts.c talk to the ledger
  * of --log; listening.c and standby.c carry out what capture/watch decides.
@@ -104,6 +105,14 @@ struct sc_feed_command {
 	int lifeline[2];   /* open with `child`; a pipe that signals it when this process dies */
 	struct sc_err end; /* code 0 unless it has ended by itself */
 	bool has_succeeded, cannot_run;
+	bool is_started;
+	int input_fd;     /* open while it is started; a copy of the client's end, which outlasts that */
+	bool is_flushing; /* its lines were read after it was signalled */
+};
+
+struct sc_feed_split {
+	struct sc_bytes plain;  /* a copy, as the standby may use the decoder between two parts */
+	struct sc_bytes output; /* rows and marks, while resume.is_in_frame */
 };
 
 struct sc_feed_refusal {
@@ -204,6 +213,7 @@ struct sc_capture {
 	const struct sc_feed_hooks *hooks;
 	struct sc_feed_watch *watch;
 	struct sc_feed_standby standby;
+	struct sc_feed_split split;
 	struct sc_feed_rules rules;
 	struct sc_feed_monitor monitor;
 	struct sc_feed_sequence sequence;
@@ -280,6 +290,9 @@ static inline void sc_capture_report_path(const struct sc_capture *c, const char
 				 p->cursor ? "uses libjq: it reads $cursor" : sc_jq_path(p->jq));
 }
 
+/* Passes FRAME, or with --split each of its parts, to standby.c or rows.c. */
+void sc_feed_split_take(struct sc_feed_connection *from, const struct sc_client_message *frame);
+
 int sc_feed_rows_init(struct sc_capture *c, struct sc_err *err);
 void sc_feed_rows_expect(struct sc_capture *c); /* from a new connection */
 /* IS_NEW is false if the rules have reacted to it already. */
@@ -312,8 +325,9 @@ int sc_feed_source_ended(struct sc_feed_connection *c, struct sc_client_ended *e
 
 int sc_feed_command_start(struct sc_feed_connection *c, struct sc_child_options options,
 			  struct sc_err *err);
-void sc_feed_command_stop(struct sc_feed_connection *c); /* may wait half a second */
-/* Stops it, and makes ENDED describe its end. */
+/* May wait half a second. OUTPUT, if it is not NULL, gets what the client has not read. */
+void sc_feed_command_stop(struct sc_feed_connection *c, struct sc_bytes *output);
+/* Once it is stopped: makes ENDED describe its end. */
 void sc_feed_command_ended(struct sc_feed_connection *c, struct sc_client_ended *ended);
 
 int sc_feed_refusal_init(struct sc_feed_connection *c, struct sc_err *err);
@@ -373,6 +387,7 @@ int sc_feed_sequence_load(struct sc_capture *c, struct sc_err *err); /* the numb
 void sc_feed_sequence_save(const struct sc_capture *c);              /* once every row is stored */
 void sc_feed_sequence_done(struct sc_capture *c);
 
+int sc_feed_output(struct sc_capture *c, struct sc_span lines, struct sc_err *err);
 /* Passes `marks` to the writer, if there is one, and empties it. RC is that of filling it. */
 void sc_feed_mark(struct sc_capture *c, int rc);
 /* Completes EVENT with the side and the times, and carries out the actions. False if there were none. */

@@ -7,41 +7,70 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/session.h"
 #include "capture/capture_internal.h"
 
 #define OPTION "--source-cmd"
 #define TRIED "stopped reading"
 #define TERM_MS 500 /* from SIGTERM to SIGKILL */
 #define POLL_MS 5
+#define READ_BYTES (64U << 10)
+#define PIPE_BYTES (1 << 20) /* the most that any user may request by default */
 
 enum { SHELL_CANNOT_EXECUTE = 126, SHELL_NOT_FOUND = 127 };
 
-/* A process that outlived this would repeat the messages of the next run, or consume them. */
-static void end_group(pid_t leader)
+static void read_last_output(int fd, struct sc_bytes *output)
 {
-	kill(-leader, SIGTERM);
-	for (int waited_ms = 0; waited_ms < TERM_MS; waited_ms += POLL_MS) {
-		(void)waitpid(leader, NULL, WNOHANG);
-		if (kill(-leader, 0) < 0)
-			return;
-		(void)poll(NULL, 0, POLL_MS);
+	while (output && sc_bytes_reserve(output, READ_BYTES) == 0) {
+		const ssize_t count = read(fd, output->data + output->len, READ_BYTES);
+
+		if (count <= 0)
+			break;
+		output->len += (size_t)count;
 	}
-	kill(-leader, SIGKILL);
-	(void)waitpid(leader, NULL, 0);
 }
 
-void sc_feed_command_stop(struct sc_feed_connection *c)
+/*
+ * A process that outlived this would repeat the messages of the next run, or consume them. OUTPUT,
+ * if it is not NULL, gets what they print meanwhile.
+ */
+static void end_session(struct sc_feed_command *command, struct sc_bytes *output)
 {
-	struct sc_feed_command *command = &c->command;
+	const pid_t leader = sc_child_pid(command->child);
+	bool is_alive = sc_session_signal(leader, SIGTERM);
 
-	if (!command->child)
-		return;
-	end_group(sc_child_pid(command->child));
+	/* The command must not wait for us to read, as it has little time. */
+	(void)fcntl(command->output_fd, F_SETPIPE_SZ, PIPE_BYTES);
+	for (int waited_ms = 0; is_alive && waited_ms < TERM_MS; waited_ms += POLL_MS) {
+		read_last_output(command->input_fd, output);
+		(void)poll(NULL, 0, POLL_MS);
+		(void)waitpid(leader, NULL, WNOHANG);
+		is_alive = sc_session_signal(leader, 0);
+	}
+	if (is_alive) {
+		(void)sc_session_signal(leader, SIGKILL);
+		(void)waitpid(leader, NULL, 0);
+	}
 	sc_child_free(command->child);
 	command->child = NULL;
 	sc_close(&command->output_fd);
 	sc_close(&command->lifeline[0]);
 	sc_close(&command->lifeline[1]);
+}
+
+void sc_feed_command_stop(struct sc_feed_connection *c, struct sc_bytes *output)
+{
+	struct sc_feed_command *command = &c->command;
+
+	if (!command->is_started)
+		return;
+	if (!output) /* a failed write may keep it from acknowledging what nobody stores */
+		sc_close(&command->input_fd);
+	if (command->child)
+		end_session(command, output);
+	read_last_output(command->input_fd, output);
+	sc_close(&command->input_fd);
+	command->is_started = false;
 }
 
 static void on_exit_of_command(void *arg, const struct sc_child_end *end)
@@ -56,7 +85,7 @@ static void on_exit_of_command(void *arg, const struct sc_child_end *end)
 	command->end.code = SC_E_UNAVAILABLE;
 	sc_err_on(&command->end, "the command of", OPTION);
 	command->cannot_run = status == SHELL_CANNOT_EXECUTE || status == SHELL_NOT_FOUND;
-	sc_feed_command_stop(c);
+	end_session(command, NULL); /* the client reads on */
 }
 
 /* Both the shell and the kernel may send it, and a second signal would discard the last rows. */
@@ -109,12 +138,19 @@ int sc_feed_command_start(struct sc_feed_connection *c, struct sc_child_options 
 	*command = (struct sc_feed_command){ .output_fd = ends[1], .lifeline = { -1, -1 } };
 	options.output_max = 0;
 	options.output_fd = &command->output_fd;
-	rc = sc_child_start(c->pipe->loop, &options, on_exit_of_command, c, &command->child, err);
+	command->input_fd = fcntl(ends[0], F_DUPFD_CLOEXEC, 0);
+	if (command->input_fd < 0)
+		rc = sc_err_sys(err, SC_E_IO, errno, "cannot create a pipe for " OPTION);
+	else
+		rc = sc_child_start(c->pipe->loop, &options, on_exit_of_command, c, &command->child,
+				    err);
 	if (rc < 0) {
+		sc_close(&command->input_fd);
 		close(ends[0]);
 		close(ends[1]);
 		return rc;
 	}
+	command->is_started = true;
 	attach_lifeline(command);
 	sc_client_read_pipe(c->client, ends[0], OPTION);
 	return 0;
@@ -124,7 +160,6 @@ void sc_feed_command_ended(struct sc_feed_connection *c, struct sc_client_ended 
 {
 	struct sc_feed_command *command = &c->command;
 
-	sc_feed_command_stop(c);
 	if (!ended->was_open || !command->end.code || c->stream.bad || c->reconnect.code)
 		return;
 	ended->err = &command->end;

@@ -4,6 +4,7 @@
 #include "capture/capture_internal.h"
 
 #define REFUSED_RETRY_MS 600000
+#define LAST_OUTPUT_MAX (64U << 20)
 
 /* An event stream's retry field, limited by --retry-wait. */
 static int64_t server_wait_ms(const struct sc_feed_connection *c)
@@ -119,6 +120,26 @@ static void take_last_line(struct sc_feed_connection *c, struct sc_client_ended 
 		on_batch(c);
 }
 
+/* At the signal, a command may print messages that it has already taken from their source. */
+static void stop_command(struct sc_feed_connection *c, struct sc_client_ended *ended)
+{
+	const bool wants_more = !c->stream.bad && !sc_capture_count_reached(c->capture);
+	struct sc_bytes output = { .max = LAST_OUTPUT_MAX };
+
+	sc_feed_command_stop(c, wants_more ? &output : NULL);
+	sc_feed_command_ended(c, ended);
+	if (output.len) {
+		c->command.is_flushing = true;
+		take_events(c, &(struct sc_client_message){ sc_bytes_span(&output), false,
+							    sc_wall_us() });
+		sc_feed_rows_flush(c->capture);
+	}
+	if (ended->complete) /* its last line needs no newline */
+		take_events(c, &(struct sc_client_message){ SC_SPAN("\n"), false,
+							    c->stream.piece_us });
+	sc_bytes_done(&output);
+}
+
 /* By the clock that dates outages, but a step of that clock does not count. */
 static int64_t handshake_us(const struct sc_feed_connection *c,
 			    const struct sc_client_opened *opened)
@@ -162,10 +183,7 @@ static enum sc_client_next on_ended(void *arg, const struct sc_client_ended *end
 	int rc;
 
 	if (c->o->source_command)
-		sc_feed_command_ended(c, &report);
-	if (c->o->source_command && report.complete) /* its last line needs no newline */
-		take_events(c, &(struct sc_client_message){ SC_SPAN("\n"), false,
-							    c->stream.piece_us });
+		stop_command(c, &report);
 	if (ended->was_open)
 		take_document(c, report.complete);
 	if (ended->was_open && sc_capture_is_jsonl(c) && !c->stream.bad)
@@ -251,7 +269,7 @@ int sc_feed_connection_init(struct sc_feed_connection *c, struct sc_capture *cap
 void sc_feed_connection_done(struct sc_feed_connection *c)
 {
 	sc_client_free(c->client);
-	sc_feed_command_stop(c);
+	sc_feed_command_stop(c, NULL);
 	sc_feed_source_done(c);
 	sc_feed_sender_done(c);
 	sc_feed_stream_done(c);

@@ -12,6 +12,14 @@
 #define BURST_US 1000 /* in which only so many rows are examined, unless they are paired */
 #define BURST_ROWS 16
 
+int sc_feed_output(struct sc_capture *c, struct sc_span lines, struct sc_err *err)
+{
+	if (!c->resume.is_in_frame)
+		return sc_sink_put(c->pipe.sink, lines, 0, err);
+	return SC_BYTES_JOIN(&c->split.output, lines) < 0 ? sc_err_nomem(err, "cannot keep a row")
+							  : 0;
+}
+
 void sc_feed_mark(struct sc_capture *c, int rc)
 {
 	struct sc_err err;
@@ -19,7 +27,7 @@ void sc_feed_mark(struct sc_capture *c, int rc)
 	if (rc < 0)
 		sc_err_nomem(&err, "cannot record the state of the capture");
 	else if (c->writer && c->marks.len)
-		rc = sc_sink_put(c->pipe.sink, sc_bytes_span(&c->marks), 0, &err);
+		rc = sc_feed_output(c, sc_bytes_span(&c->marks), &err);
 	sc_bytes_clear(&c->marks);
 	if (rc < 0)
 		sc_pipe_fail(&c->pipe, &err);
@@ -153,6 +161,8 @@ void sc_feed_listening_queued(struct sc_capture *c, int64_t arrival_us)
 					.binary = c->message.binary,
 					.received_us = arrival_us };
 
+	if (c->active->command.is_flushing) /* which does not show that it was still listening */
+		return;
 	if (llabs(arrival_us - l->burst_us) >= BURST_US) {
 		l->burst_us = arrival_us;
 		l->burst_rows = 0;

@@ -7,18 +7,20 @@
 #include "base/file.h"
 #include "base/jsonw.h"
 #include "capture/program.h"
+#include "json/form.h"
 #include "json/line.h"
 #include "json/scan.h"
 
 /* Enough to get past the greetings and acknowledgements, which lack the keys of the data. */
 #define CHECKED_RESULTS 20
+#define SPLIT_ADVICE "if a frame has several messages, add --split '%s'"
 
 struct sc_mapper {
 	struct sc_mapper_options o;
 	struct sc_feed_program program;
 	struct sc_bytes wrapped, row; /* scratch */
 	uint64_t skipped;
-	bool warned;
+	bool warned, warned_of_form;
 	unsigned nulls, booleans; /* among the first results */
 	bool checked;             /* those had data, or have been reported */
 };
@@ -123,14 +125,67 @@ static int put_value(struct sc_mapper *m, struct sc_span value, int64_t received
 	return sc_jsonw_finish_line(&w);
 }
 
+/* The argument of --split for the separator that follows the first value of MESSAGE, or NULL. */
+static const char *find_separator(struct sc_span message)
+{
+	struct sc_json value;
+	struct sc_span rest;
+	struct sc_err why;
+
+	if (sc_json_scan(message, &value, &why) == 0 || why.first >= message.len ||
+	    sc_json_scan(sc_span(message.data, why.first), &value, NULL) < 0)
+		return NULL;
+	rest = sc_span_skip(message, (size_t)(value.text.data - message.data) + value.text.len);
+	if (sc_span_starts(rest, SC_SPAN("\r\n")))
+		return "\\r\\n";
+	switch (rest.data[0]) {
+	case '\n':
+		return "\\n";
+	case '\x1e':
+		return "\\x1e";
+	case '\0':
+		return "\\0";
+	default:
+		return NULL;
+	}
+}
+
+/* Filters and queries do not look inside a wrapper, so they would omit such rows in silence. */
+static void warn_of_form(struct sc_mapper *m, struct sc_span message)
+{
+	const bool opens = sc_span_starts(message, SC_SPAN("{")) ||
+			   sc_span_starts(message, SC_SPAN("["));
+	const char *separator = opens ? find_separator(message) : NULL;
+	struct sc_json value;
+	struct sc_err why;
+	char line[1200];
+
+	if (separator) {
+		sc_err_set(&why, SC_E_DATA, "", "more follows its first JSON value");
+		sc_err_next(&why, SPLIT_ADVICE, separator);
+	} else if (!sc_form_is_nearly_json(message, &why) ||
+		   sc_json_scan(message, &value, NULL) == 0) {
+		return;
+	} else if (!m->o.is_command) {
+		sc_err_next(&why, "to convert such messages, use --text with --map");
+	}
+	snprintf(line, sizeof(line), "a message is wrapped as text: %s; %s", why.reason, why.next);
+	m->warned_of_form = true;
+	m->o.warning(m->o.arg, line);
+}
+
 /* The message itself as a line's value. */
 static int put_message(struct sc_mapper *m, struct sc_span message, bool binary,
 		       int64_t received_us, struct sc_bytes *out, struct sc_err *err)
 {
+	const bool is_opaque = binary && m->o.binary == SC_BINARY_BASE64;
 	int rc;
 
 	sc_bytes_clear(&m->wrapped);
-	rc = sc_wrap_message(message, binary && m->o.binary == SC_BINARY_BASE64, &m->wrapped);
+	rc = sc_wrap_message(message, is_opaque, &m->wrapped);
+	/* Only a wrapper makes it longer. */
+	if (m->wrapped.len > message.len && !is_opaque && m->o.warning && !m->warned_of_form)
+		warn_of_form(m, message);
 	if (rc == 0)
 		rc = put_value(m, sc_bytes_span(&m->wrapped), received_us, out);
 	return rc < 0 ? sc_err_nomem(err, "cannot keep a message") : 0;
@@ -220,13 +275,23 @@ static int take_result(void *arg, struct sc_span result, struct sc_err *err)
 	return 0;
 }
 
+static void advise(const struct sc_mapper *m, struct sc_span message, struct sc_err *why)
+{
+	const char *separator = find_separator(message);
+	struct sc_json value;
+
+	if (separator)
+		sc_err_next(why, SPLIT_ADVICE, separator);
+	else if (!m->o.text && sc_json_scan(message, &value, NULL) < 0)
+		sc_err_next(why, "--text passes such messages to jq as strings");
+}
+
 /* Rows by the program; what it gave before it failed is not kept, so that a message gives its rows
  * or none. */
 static int put_rows(struct sc_mapper *m, struct sc_span message, bool binary, struct run *run,
 		    struct sc_err *err)
 {
 	struct sc_err why;
-	struct sc_json scanned;
 	size_t before = run->out->len;
 	int rc;
 
@@ -250,8 +315,8 @@ static int put_rows(struct sc_mapper *m, struct sc_span message, bool binary, st
 		run->lines = rc == 0;
 		return rc;
 	}
-	if (!why.next[0] && !m->o.text && sc_json_scan(message, &scanned, NULL) < 0)
-		sc_err_next(&why, "--text passes such messages to jq as strings");
+	if (!why.next[0])
+		advise(m, message, &why);
 	m->skipped++;
 	if (m->o.skipped)
 		m->o.skipped(m->o.arg, message, &why);

@@ -24,12 +24,13 @@ struct sc_mapper_options {
 	const char *program;  /* jq, or NULL: every message is a line */
 	const char *raw;      /* column for the text of messages that give no usable row, or NULL */
 	const char *stamp;    /* column for the time of receipt, or NULL */
+	bool is_command;      /* the messages come from one, which the user can change */
 	enum sc_binary binary;
 	bool text;            /* these two: see capture/program.h */
 	const struct sc_bytes *cursor;
 	/* A message that was left out, and why. */
 	void (*skipped)(void *arg, struct sc_span message, const struct sc_err *err);
-	/* Called once if a row has the key of `stamp` already, and once by sc_mapper_check_results. */
+	/* Called once for each likely mistake. */
 	void (*warning)(void *arg, const char *text);
 	void *arg;
 };

@@ -19,6 +19,7 @@
 #include "capture/ledger.h"
 #include "capture/progress.h"
 #include "capture/repeats.h"
+#include "capture/split.h"
 #include "json/line.h"
 #include "log/report/side.h"
 
@@ -58,6 +59,23 @@ static void on_skipped(void *arg, struct sc_span message, const struct sc_err *e
 	r->failure = *err;
 }
 
+/* A frame that was set aside whole gives the rows of all its parts, or none. */
+static int map_frame(struct recovery *r, struct sc_span frame, bool binary, int64_t time_us,
+		     struct sc_err *err)
+{
+	struct sc_span part;
+	uint64_t rows;
+	int rc = 0;
+
+	if (!sc_split_applies(r->o, binary))
+		return sc_mapper_lines(r->mapper, frame, binary, time_us, &r->rows, &rows, err);
+	while (rc == 0 && !r->failure.code && (part = sc_split_next(&frame, r->o->separator)).len)
+		rc = sc_mapper_lines(r->mapper, part, binary, time_us, &r->rows, &rows, err);
+	if (r->failure.code)
+		sc_bytes_clear(&r->rows);
+	return rc;
+}
+
 /* Fills r->rows, or else r->failure. *RET_BINARY tells the kind of the message. */
 static int map(struct recovery *r, const struct sc_refused *record, struct sc_span *ret_original,
 	       bool *ret_binary, struct sc_err *err)
@@ -67,7 +85,6 @@ static int map(struct recovery *r, const struct sc_refused *record, struct sc_sp
 	const bool binary = wrapped == 1 && !record->is_text &&
 			    sc_json_get(&wrapper, "$base64", &member);
 	struct sc_span message = wrapped == 1 ? sc_bytes_span(&r->message) : record->message;
-	uint64_t rows;
 
 	if (wrapped < 0)
 		return sc_err_nomem(err, TRIED);
@@ -75,8 +92,7 @@ static int map(struct recovery *r, const struct sc_refused *record, struct sc_sp
 	*ret_binary = binary;
 	if (!binary || !r->decoder ||
 	    sc_decoder_run(r->decoder, *ret_original, &message, &r->failure) == 0)
-		rc = sc_mapper_lines(r->mapper, message, binary && !r->decoder, record->time_us,
-				     &r->rows, &rows, err);
+		rc = map_frame(r, message, binary && !r->decoder, record->time_us, err);
 	/* A mistake in --map must not discard the only copy. */
 	if (rc == 0 && !r->failure.code && !r->rows.len && r->o->store.path)
 		sc_err_set(&r->failure, SC_E_DATA, TRIED,

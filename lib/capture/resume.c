@@ -130,7 +130,7 @@ int sc_resume_filter(struct sc_resume *r, struct sc_bytes *lines, uint64_t *coun
 
 	if (!r->overlap)
 		return 0;
-	if (*count > 1 && remember_cursor(r) < 0)
+	if (*count > 1 && !r->is_in_frame && remember_cursor(r) < 0)
 		return sc_err_nomem(err, TRIED);
 	for (lines->len = 0; rest.len;) {
 		struct sc_span row = sc_span_split(&rest, '\n');
@@ -149,15 +149,34 @@ int sc_resume_filter(struct sc_resume *r, struct sc_bytes *lines, uint64_t *coun
 	return 0;
 }
 
+static int mark_partial(struct sc_resume *r, uint64_t rows, struct sc_bytes *out)
+{
+	if (r->frozen && remember_cursor(r) < 0) /* a gap may have moved it further back */
+		return SC_E_NOMEM;
+	return sc_mark_interim(out, rows, sc_span_str(r->partial_name), sc_bytes_span(&r->before));
+}
+
+int sc_resume_begin_frame(struct sc_resume *r)
+{
+	int rc = remember_cursor(r);
+
+	r->is_in_frame = rc == 0;
+	return rc;
+}
+
+int sc_resume_end_frame(struct sc_resume *r, uint64_t rows, struct sc_bytes *out)
+{
+	r->is_in_frame = false;
+	return r->moved ? mark_partial(r, rows, out) : 0;
+}
+
 int sc_resume_mark(struct sc_resume *r, uint64_t rows, struct sc_bytes *out)
 {
 	struct sc_jsonw w;
 
 	if (!r->overlap || !r->moved)
 		return 0;
-	if (r->frozen && remember_cursor(r) < 0) /* a gap may have moved it further back */
-		return SC_E_NOMEM;
-	if (sc_mark_interim(out, rows, sc_span_str(r->partial_name), sc_bytes_span(&r->before)) < 0)
+	if (!r->is_in_frame && mark_partial(r, rows, out) < 0)
 		return SC_E_NOMEM;
 	sc_bytes_clear(&r->stored);
 	w = sc_jsonw_bytes(&r->stored);

@@ -32,6 +32,7 @@ struct sc_resume {
 	struct sc_bytes cursor; /* JSON; empty before there is a value */
 	uint64_t rows;          /* kept, with a cursor */
 	bool moved;             /* the cursor comes from a row */
+	bool is_in_frame;
 	uint64_t dropped, rewinds, resets;
 	struct sc_feed_program program;
 	struct sc_bridge bridge; /* also without a program, for event ids */
@@ -72,6 +73,9 @@ int sc_resume_filter(struct sc_resume *r, struct sc_bytes *lines, uint64_t *coun
 /* Appends the marks (capture/ledger.h) that store the cursor with the next ROWS rows, and the previous
  * cursor with a part of them. */
 int sc_resume_mark(struct sc_resume *r, uint64_t rows, struct sc_bytes *out);
+/* The messages between these calls are resumed together. The mark in OUT must precede their ROWS rows. */
+int sc_resume_begin_frame(struct sc_resume *r);
+int sc_resume_end_frame(struct sc_resume *r, uint64_t rows, struct sc_bytes *out);
 int sc_resume_save(const struct sc_resume *r, struct sc_resume_point *point);
 /* The next connection resumes at POINT, unless the rows since then could not be recognized. */
 void sc_resume_return(struct sc_resume *r, const struct sc_resume_point *point);

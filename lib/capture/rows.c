@@ -82,8 +82,9 @@ void sc_feed_rows_explain(void *arg)
 	else if (c->o->source_command)
 		c->o->events.say(
 			SC_NOTICE, "\"event\":\"no_messages\"",
-			"the command has printed no line; if it buffers its output, run it "
-			"with stdbuf -oL; if it is a pipeline, bash -o pipefail -c reports a "
+			"the command has printed no line; if it buffers its output, use its option "
+			"against that, or stdbuf -oL; its input is empty, so websocat needs -n; "
+			"if it is a pipeline, bash -o pipefail -c reports a "
 			"failure of any part");
 	else if (c->active->stream.sse.has_stray_lines)
 		c->o->events.say(
@@ -165,7 +166,7 @@ static int queue_lines(struct sc_capture *c, const struct sc_client_message *mes
 	if (sc_capture_dates_rows(c) && c->line_count)
 		sc_feed_mark(c, sc_mark_arrival(&c->marks,
 						MAX(arrival_us(c), c->standby.earliest_us)));
-	rc = sc_sink_put(c->pipe.sink, sc_span(c->lines.data, c->lines.len), 0, err);
+	rc = sc_feed_output(c, sc_bytes_span(&c->lines), err);
 	if (rc < 0)
 		return rc;
 	if (c->line_count && c->writer && !c->o->standby) /* standby.c reports every message */
@@ -285,6 +286,7 @@ int sc_feed_rows_init(struct sc_capture *c, struct sc_err *err)
 	rows.skipped = on_skipped;
 	rows.warning = sc_pipe_warning;
 	rows.arg = c;
+	rows.is_command = c->o->source_command != NULL;
 	rows.cursor = &c->resume.cursor;
 	rc = sc_mapper_new(&rows, &c->mapper, err);
 	if (rc == 0)

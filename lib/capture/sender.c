@@ -5,7 +5,6 @@
 
 #include "base/base64.h"
 #include "base/file.h"
-#include "base/hex.h"
 #include "capture/capture_internal.h"
 #include "capture/template.h"
 
@@ -223,29 +222,6 @@ void sc_feed_sender_send(struct sc_feed_connection *c, struct sc_span message, b
 	}
 }
 
-static int unescape(struct sc_span text, struct sc_bytes *out)
-{
-	static const char letters[] = "0nrt\\", bytes[] = "\0\n\r\t\\";
-	int rc = 0;
-
-	while (rc == 0 && text.len) {
-		const char *letter = text.len > 1
-					     ? memchr(letters, text.data[1], sizeof(letters) - 1)
-					     : NULL;
-		char byte = text.data[0];
-		size_t used = byte != '\\' ? 1 : letter ? 2 : 4;
-
-		if (used == 2)
-			byte = bytes[letter - letters];
-		if (used == 4 && (text.len < 4 || text.data[1] != 'x' ||
-				  !sc_hex_decode(&byte, 1, sc_span(text.data + 2, 2))))
-			return SC_E_DATA;
-		rc = sc_bytes_putc(out, byte);
-		text = sc_span_skip(text, used);
-	}
-	return rc;
-}
-
 /* Undoes --send-encoding. The error does not quote the message, which may hold a login. */
 static int decode(struct sc_feed_connection *c, struct sc_span *text, struct sc_err *err)
 {
@@ -256,15 +232,14 @@ static int decode(struct sc_feed_connection *c, struct sc_span *text, struct sc_
 	if (c->o->send_encoding == SC_SEND_TEXT || !text->len)
 		return 0;
 	sc_bytes_clear(out);
-	rc = base64 ? sc_base64_get(out, *text) : unescape(*text, out);
+	rc = base64 ? sc_base64_get(out, *text) : sc_template_unescape(*text, out);
 	*text = sc_bytes_span(out);
 	if (rc == 0 || rc == SC_E_NOMEM)
 		return rc < 0 ? sc_err_nomem(err, TRIED) : 0;
 	sc_err_set(err, SC_E_CONFIG, TRIED, "%s",
 		   base64 ? "a message is not base64" : "a message has an invalid escape");
 	return sc_err_next(err, "%s",
-			   base64 ? "encode each with base64 -w0"
-				  : "use \\0, \\n, \\r, \\t, \\\\ or \\xHH");
+			   base64 ? "encode each with base64 -w0" : "use " SC_TEMPLATE_ESCAPES);
 }
 
 static void send_template(struct sc_feed_connection *c, struct sc_span text)

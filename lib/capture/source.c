@@ -1,7 +1,9 @@
 /* capture/source.c: prepares each connection: runs the commands, builds the URL, follows redirects. */
 #include <signal.h>
+#include <stdlib.h>
 #include <sys/wait.h>
 
+#include "base/session.h"
 #include "capture/body.h"
 #include "capture/capture_internal.h"
 #include "capture/redirect.h"
@@ -102,7 +104,7 @@ static int put_variable(struct sc_bytes *out, const char *name, const char *valu
 static int start_command(struct sc_feed_connection *c, const char *command, struct sc_err *err)
 {
 	struct sc_feed_source *s = &c->source;
-	const char *env[4] = { NULL };
+	const char *env[5] = { NULL };
 	char shell[] = "/bin/sh", flag[] = "-c";
 	char *argv[] = { shell, flag, (char *)command, NULL };
 	struct sc_child_options options = {
@@ -122,6 +124,9 @@ static int start_command(struct sc_feed_connection *c, const char *command, stru
 		env[0] = text.data;
 		env[1] = strchr(env[0], '\0') + 1;
 		env[2] = strchr(env[1], '\0') + 1;
+		/* Python holds back 8 KiB of output to a pipe, and stdbuf does not change that. */
+		if (c->o->source_command && !getenv("PYTHONUNBUFFERED"))
+			env[3] = "PYTHONUNBUFFERED=1";
 		if (c->o->source_command)
 			rc = sc_feed_command_start(c, options, err);
 		else
@@ -135,14 +140,14 @@ static int start_command(struct sc_feed_connection *c, const char *command, stru
 	return rc;
 }
 
-/* The command leads its own process group, so its pipelines end with it. */
+/* The command leads its own session, so its pipelines end with it. */
 static void kill_command(void *arg)
 {
 	struct sc_feed_source *s = arg;
 
 	s->child_late = true;
 	if (s->child)
-		kill(-sc_child_pid(s->child), SIGKILL);
+		(void)sc_session_signal(sc_child_pid(s->child), SIGKILL);
 }
 
 static int prepare_messages(struct sc_feed_connection *c, struct sc_err *err)

@@ -172,3 +172,26 @@ int sc_template_url(struct sc_span url, struct sc_span cursor, struct sc_bytes *
 		rc = sc_template_query(url, cursor, "?", out);
 	return rc < 0 ? sc_err_nomem(err, "cannot use the URL") : 0;
 }
+
+int sc_template_unescape(struct sc_span text, struct sc_bytes *out)
+{
+	static const char letters[] = "0nrt\\", bytes[] = "\0\n\r\t\\";
+	int rc = 0;
+
+	while (rc == 0 && text.len) {
+		const char *letter = text.len > 1
+					     ? memchr(letters, text.data[1], sizeof(letters) - 1)
+					     : NULL;
+		char byte = text.data[0];
+		size_t used = byte != '\\' ? 1 : letter ? 2 : 4;
+
+		if (used == 2)
+			byte = bytes[letter - letters];
+		if (used == 4 && (text.len < 4 || text.data[1] != 'x' ||
+				  !sc_hex_decode(&byte, 1, sc_span(text.data + 2, 2))))
+			return SC_E_DATA;
+		rc = sc_bytes_putc(out, byte);
+		text = sc_span_skip(text, used);
+	}
+	return rc;
+}

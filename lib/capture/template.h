@@ -25,4 +25,8 @@ int sc_template_query(struct sc_span query, struct sc_span cursor, const char *p
 int sc_template_url(struct sc_span url, struct sc_span cursor, struct sc_bytes *out,
 		    struct sc_err *err);
 
+#define SC_TEMPLATE_ESCAPES "\\0, \\n, \\r, \\t, \\\\ or \\xHH"
+/* Appends TEXT with those escapes replaced. SC_E_DATA if it has another. */
+int sc_template_unescape(struct sc_span text, struct sc_bytes *out);
+
 #endif

@@ -364,6 +364,21 @@ int sc_form_wrap(struct sc_form *form, struct sc_span line, struct sc_err *err)
 	return 1;
 }
 
+bool sc_form_is_nearly_json(struct sc_span line, struct sc_err *err)
+{
+	const struct sc_span text = sc_json_trim(line);
+	const bool may_be_json = text.len && is_one_of(text.data[0], "{[\033");
+	struct shape shape = { 0 };
+	enum kind kind = may_be_json ? classify(text, &shape) : UNKNOWN;
+
+	if (kind == UNKNOWN && sc_span_starts(text, SC_SPAN("{\"")))
+		kind = MALFORMED;
+	else if (kinds[kind].is_text)
+		return false;
+	refuse(&(struct sc_form){ .wraps = false }, kind, err);
+	return true;
+}
+
 struct sc_span sc_form_text(struct sc_span line)
 {
 	while (sc_span_ends(line, SC_SPAN("\r")))

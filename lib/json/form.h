@@ -36,6 +36,8 @@ void sc_form_explain(struct sc_form *form, struct sc_span line, struct sc_err *e
 /* Whether LINE, which is not JSON, may be wrapped as text. 0: yes. 1: yes, and ERR holds a warning
  * in its reason (once per input). SC_E_DATA: no, it was meant as JSON. */
 int sc_form_wrap(struct sc_form *form, struct sc_span line, struct sc_err *err);
+/* Whether LINE, which is not JSON, was probably meant as JSON. If so, ERR gets the diagnosis. */
+bool sc_form_is_nearly_json(struct sc_span line, struct sc_err *err);
 /* What is wrapped of LINE: all but its line end. */
 struct sc_span sc_form_text(struct sc_span line);
 

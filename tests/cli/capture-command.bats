@@ -10,7 +10,7 @@ teardown() { sc_teardown; }
 record() { sc-capture --retry-wait 10ms --for 60s --source-cmd "$@"; }
 
 @test "each line is a message, whatever its encoding and end" {
-	run -0 record 'printf "\357\273\277{\"a\": 0.10}\r\n\n  at main\n\377\n{\n22" >/dev/stdout' --exit-on-close 1000
+	run -0 --separate-stderr record 'printf "\357\273\277{\"a\": 0.10}\r\n\n  at main\n\377\n{\n22" >/dev/stdout' --exit-on-close 1000
 	[[ ${lines[*]} == '{"a": 0.10} {"$text":"  at main"} {"$base64":"/w=="} {"$text":"{"} 22' ]]
 }
 

@@ -663,12 +663,7 @@ void sc_link_close(struct sc_link *l, uint16_t code, const char *reason)
 	struct sc_err none;
 
 	sc_err_clear(&none);
-	if (l->net.is_pipe && l->client->finishing) { /* close_late reads what the pipe holds */
-		set_cause(l, &none);
-		l->state = SC_LINK_CLOSING;
-		l->deadline_us = sc_mono_us();
-		sc_link_arm(l);
-	} else if (l->state < SC_LINK_OPEN || !l->ws) {
+	if (l->state < SC_LINK_OPEN || !l->ws) {
 		sc_link_fail(l, &none);
 	} else if (l->state == SC_LINK_OPEN) {
 		set_cause(l, &none);

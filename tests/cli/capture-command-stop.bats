@@ -1,0 +1,73 @@
+#!/usr/bin/env bats
+# How sc ends a command: its last output is stored, and none of its processes remains.
+# shellcheck disable=SC2154,SC2016 # bats and the library set the variables; the command's shell expands $
+
+load ../lib/common
+
+setup() {
+	sc_setup
+	echo 'trap "seq 2 $1; exit" TERM; sleep 600 & echo 1; wait' >flush
+	echo 'cut -d " " -f 5 /proc/$$/stat >>groups; echo 1; exec sleep 600' >linger
+}
+teardown() { sc_teardown; }
+
+groups_end() {
+	[[ -s groups ]]
+	while read -r group; do
+		wait_for group_gone "$group"
+	done <groups
+}
+
+@test "a signal stores what the command flushes, even if that exceeds the pipe" {
+	start capture sc-capture --source-cmd 'sh flush 200000' --log t
+	wait_for eval 'sc-log read t | grep .'
+	stop capture
+	[[ $ended -eq 143 ]]
+	prints <(seq 200000) sc-log read t --payload
+}
+
+@test "so does every other end and restart, but --count stays exact" {
+	prints <(seq 3) sc-capture --source-cmd 'sh flush 3' --until-idle 1s
+	prints <(seq 3) sc-capture --source-cmd 'sh flush 3' --exit-on '. == 1' --exit-status 0
+	prints <(seq 1) sc-capture --source-cmd 'sh flush 3' --count 1
+	prints <(seq 3 && seq 2) sc-capture -q --source-cmd 'sh flush 3' --reconnect-on '. == 1' --retry-wait 10ms --count 5
+}
+
+@test "last words do not shorten the outage of a silent command" {
+	sc-capture --source-cmd 'sh flush 4' --idle 1s --retry-wait 10ms --count 5 --log t
+	prints <(seq 4 && seq 1) sc-log read t --payload
+	began=$(jq -r 'select(.kind == "disconnect").began' t/outages.jsonl)
+	(($(date -d "$began" +%s%6N) <= $(sc-log read t --times --to 1 | cut -d, -f2)))
+}
+
+@test "a restart and a stop end a command under timeout" {
+	sc-capture --source-cmd 'timeout 1h sh linger; :' --reconnect-on true --retry-wait 10ms --count 3
+	lines groups 3
+	groups_end
+}
+
+@test "so do the time limits of other commands" {
+	run -69 sc-capture --url-cmd 'timeout 1h sh linger; :' --cmd-timeout 1s --retry 0
+	echo 1 | sc-log append --create t
+	run -1 sc-log read t --exec 'timeout 1h sh linger; :' --exec-timeout 1s
+	lines groups 2
+	groups_end
+}
+
+@test "Python prints each line at once, unless its variable is set" {
+	unset PYTHONUNBUFFERED
+	prints <(echo 1) sc-capture --source-cmd 'python3 -c "import time; print(1); time.sleep(600)"' --count 1 --for 60s
+	PYTHONUNBUFFERED='' prints <(echo '[]') sc-capture --source-cmd 'echo "[$PYTHONUNBUFFERED]"' --count 1
+}
+
+@test "lines that are nearly JSON give one warning, whose advice works" {
+	for command in 'jq -n "{a:[1,2]}"' 'printf "{\"iv\":%s}\n" 1 NaN NaN' 'echo "{}{}"'; do
+		run -0 sc-capture --exit-on-close 1000 --log t --source-cmd "$command"
+		[[ ${#lines[@]} -eq 1 && $output == *'wrapped as text: '*'`jq -c .`'* ]]
+		run -0 sc-capture --exit-on-close 1000 --source-cmd "$command | jq -c ."
+		[[ $output == '{'* && $output != *text* ]]
+	done
+	printf '%s\n' pong a,b '[INFO] got {a: 1}' '[1] Done' '[    0.000000] Linux' '{"$text":"a"}' >text
+	run -0 sc-capture --exit-on-close 1000 --log t --source-cmd 'cat text'
+	[[ -z $output ]]
+}
