@@ -253,6 +253,7 @@ C_EXAMPLES := $(notdir $(wildcard examples/c/*.c))
 # These keep their paths below share/doc/sc, so that the links between them work. Links to pages about the source become text.
 DOCUMENTS := README.md $(wildcard man/guide/*.md) examples/feeds/README.md examples/status-page.png tests/bench/README.md
 UNLINK_SOURCE := s,\[[a-z]+\]\(((lib|tests|examples)/README\.md)\),`\1` in the source,g
+GUIDE_LINKS := sc-tutorial.7 sc-cookbook.7 sc-operate.7 sc-books.7
 SYSTEMD_UNITS := $(notdir $(wildcard examples/systemd/sc-*))
 install: installable install-lib ## install programs, libsc, manual, guide, recipes, units and downloaded libraries below DESTDIR PREFIX
 	install -d "$(TO)/bin" "$(TO)/share/bash-completion/completions" "$(TO)/share/zsh/site-functions"
@@ -263,6 +264,7 @@ install: installable install-lib ## install programs, libsc, manual, guide, reci
 		section="$(TO)/share/man/man$${page##*.}"; \
 		install -d "$$section" && install -m 644 "$$page" "$$section/" || exit 1; \
 	done
+	@for link in $(GUIDE_LINKS); do ln -sf sc-guide.7 "$(TO)/share/man/man7/$$link" || exit 1; done
 	@for program in $(PROGRAMS); do \
 		install -m 644 completions/$$program.bash "$(TO)/share/bash-completion/completions/$$program" && \
 		install -m 644 completions/_$$program "$(TO)/share/zsh/site-functions/" || exit 1; \
@@ -299,7 +301,7 @@ uninstall: uninstall-lib ## remove what install installed
 		rm -f "$(TO)/bin/$$program" "$(TO)/share/bash-completion/completions/$$program" \
 			"$(TO)/share/zsh/site-functions/_$$program" || exit 1; \
 	done
-	@for page in man/*.[1-8]; do \
+	@for page in man/*.[1-8] $(GUIDE_LINKS); do \
 		rm -f "$(TO)/share/man/man$${page##*.}/$${page##*/}" || exit 1; \
 	done
 

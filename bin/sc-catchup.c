@@ -94,7 +94,8 @@ static const struct sc_opt options[] = {
 	  .arg = "FILE",
 	  .into = offsetof(struct opts, ca),
 	  .help = "trust only the certificate authorities in this PEM file" },
-	SC_OPT_SHORT_HELP("from to since until last where reverse payload speed"),
+	SC_OPT_SHORT_HELP("from since until last where reverse payload speed; "
+			  "to count latest times fill verify"),
 	{ .name = NULL },
 };
 

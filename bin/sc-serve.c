@@ -192,7 +192,8 @@ static const struct sc_opt options[] = {
 	  .into = offsetof(struct opts, grace_ms),
 	  .standard = "1500ms",
 	  .help = "at shutdown, wait this long for clients to close" },
-	SC_OPT_SHORT_HELP("listen dir maintain publish token-file"),
+	SC_OPT_SHORT_HELP(
+		"listen dir maintain publish token-file; archive ship keep-local replay-archive"),
 	{ .name = NULL },
 };
 

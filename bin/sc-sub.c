@@ -135,7 +135,8 @@ static const struct sc_opt options[] = {
 	  .standard = "long-poll",
 	  .help = "how to wait for new messages from a Durable Streams server" },
 	SC_NET_OPTIONS_MAX(struct opts, net, "65MiB"), /* the largest row of a log, framed */
-	SC_OPT_SHORT_HELP("from since last where until-end cursor exec payload"),
+	SC_OPT_SHORT_HELP("from last where until-end cursor exec payload; "
+			  "since after start count filter catch-up retry-for"),
 	{ .name = NULL },
 };
 
@@ -447,7 +448,7 @@ static const struct sc_example examples[] = {
 	  "s3://bucket/consumer1/trades.offset" },
 	{ "Follow a stream of a Durable Streams server, resuming after a restart",
 	  "sc-sub http://127.0.0.1:4437/v1/stream/chat/1 --cursor .chat" },
-	{ "Keep an exact copy in a local log; only --cursor notices a recreated stream",
+	{ "Mirror the rows in a local log; only --cursor notices a recreated stream",
 	  "sc-sub --after \"$(sc-log source copy trades)\" --cursor copy.cursor "
 	  "ws://host:8765/trades | sc-log append --source trades --mirror --quiet copy" },
 	{ NULL, NULL },

@@ -9,7 +9,7 @@
 # An option that sc(7) or an earlier block of the page describes is only named (tests/docs.awk). In man/sc.7:
 #     .\" BEGIN SHARED sc-log read: from to     these options of that command, as a group named by the heading above
 # In man/sc-log.5, BEGIN FILES is the table of lib/log/layout.c.
-# tests/docs-guide.sh generates four whole pages from man/guide.
+# tests/docs-guide.sh generates sc-guide(7) from man/guide.
 set -u
 cd "$(dirname "$0")/.." || exit 70
 build=${SC_BUILD:-build}
@@ -148,7 +148,7 @@ check_help() { # PROGRAM VERB NAMES
 	fi
 }
 
-# -h fits a screen of 24 lines and 80 columns, and has two examples.
+# -h fits a screen of 24 lines and 80 columns, has two examples, and names the guide.
 check_short_help() { # PROGRAM [SUBCOMMAND]
 	local problem
 
@@ -158,7 +158,9 @@ check_short_help() { # PROGRAM [SUBCOMMAND]
 	fi
 	problem=$(awk 'length > 80 { printf "; line %d is over 80 columns", NR }
 		/^  # / { examples++ }
+		/man sc-guide/ { guide = 1 }
 		END {
+			if (!guide) printf "; does not name the guide"
 			if (NR > 24) printf "; %d lines, but a screen has 24", NR
 			if (examples != 2) printf "; needs two examples, has %d", examples
 		}' "$work/help")
@@ -211,13 +213,10 @@ for source in bin/*.c bin/*/; do
 	}
 	check_program "$program"
 done
-mkdir "$work/guide"
-if tests/docs-guide.sh "$work/guide"; then
-	for page in "$work"/guide/*; do
-		same "$page" "man/${page##*/}"
-	done
+if tests/docs-guide.sh >"$work/guide"; then
+	same "$work/guide" man/sc-guide.7
 else
-	fail "cannot generate the pages of man/guide"
+	fail "cannot generate man/sc-guide.7"
 fi
 for page in man/*.[1-8]; do
 	[[ -f $page ]] || continue

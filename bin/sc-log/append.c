@@ -19,8 +19,7 @@ const struct sc_opt append_options[] = {
 	  .kind = SC_OPT_FLAG,
 	  .into = INTO(mirror),
 	  .help = "keep the offsets of [offset,msg] lines, and also the times of [offset,time,msg] "
-		  "lines, to create an exact copy; import [null,time,msg] lines at the next "
-		  "offsets" },
+		  "lines; import [null,time,msg] lines at the next offsets" },
 	{ .name = "contiguous",
 	  .kind = SC_OPT_FLAG,
 	  .into = INTO(contiguous),
@@ -87,7 +86,7 @@ const struct sc_opt append_options[] = {
 					 "s3://BUCKET/PREFIX, and store each row there first"),
 	SC_LEADER_OPTIONS(struct append_opts),
 	SC_FOLLOWER_OPTIONS(struct append_opts),
-	SC_OPT_SHORT_HELP("create schema evolve quiet skip-bad source"),
+	SC_OPT_SHORT_HELP("create wrap pairs quiet source; mirror sparse schema evolve skip-bad"),
 	{ .name = NULL },
 };
 

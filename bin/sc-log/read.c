@@ -28,7 +28,8 @@ const struct sc_opt read_options[] = {
 	SC_LATEST_OPTION(struct read_opts, rows),
 	SHARED_OPTIONS,
 	SC_CONSUMER_OPTIONS(struct read_opts, consumer, "earliest"),
-	SC_OPT_SHORT_HELP("from since last follow where payload cursor exec"),
+	SC_OPT_SHORT_HELP("from since follow where payload cursor exec; "
+			  "last count times name exec-retries exec-skip"),
 	{ .name = NULL },
 };
 

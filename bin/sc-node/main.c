@@ -147,7 +147,7 @@ static const struct sc_opt sub_options[] = {
 	KEEP_OPTION,
 	READY_OPTION,
 	CONNECTION_OPTIONS,
-	SC_OPT_SHORT_HELP("url endpoint format exec count retry"),
+	SC_OPT_SHORT_HELP("url endpoint format exec count retry; ack on-fail"),
 	{ .name = NULL },
 };
 

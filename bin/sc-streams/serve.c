@@ -265,7 +265,7 @@ const struct sc_opt serve_options[] = {
 	  .into = offsetof(struct serve_opts, grace_ms),
 	  .standard = "5s",
 	  .help = "at shutdown, wait this long for clients to read their responses" },
-	SC_OPT_SHORT_HELP("listen token-file"),
+	SC_OPT_SHORT_HELP("listen token-file; log cors store"),
 	{ .name = NULL },
 };
 

@@ -31,9 +31,9 @@
 #include "cli/say.h"
 
 struct sc_common {
-	int verbose;  /* -v info, -vv debug */
-	bool quiet;   /* errors only */
-	bool json;    /* reports, log lines and errors as JSON */
+	int verbose; /* -v info, -vv debug */
+	bool quiet;  /* errors only */
+	bool json;   /* reports, log lines and errors as JSON */
 	/* The frame's own. */
 	bool help, version;
 	const char *options_file;
@@ -43,49 +43,57 @@ struct sc_common {
 
 /*
  * The last entry of an option table: the long names of the options that -h shows, in order and
- * separated by spaces. Without it, -h shows the table's first options.
+ * separated by spaces. Those after a semicolon are only named, on one line.
+ * Without this entry, -h shows the table's first options.
  */
-#define SC_OPT_SHORT_HELP(names) { .name = (names), .kind = SC_OPT_TITLE, .hidden = true }
+#define SC_OPT_SHORT_HELP(names) \
+	{ \
+		.name = (names), .kind = SC_OPT_TITLE, .hidden = true \
+	}
 
 /* A subcommand's help shows the examples that run it. -h shows only the first two. */
 struct sc_example {
-	const char *what;     /* "follow a log from its start" */
-	const char *command;  /* one line */
+	const char *what;    /* "follow a log from its start" */
+	const char *command; /* one line */
 };
 
 /* One verb of a program such as sc-log; a program without verbs has exactly one, with name NULL. */
 struct sc_verb {
 	const char *name;
-	const char *operands;        /* "LOG", "URL", "LOG NAME", "[NAME=]LOG..." */
+	const char *operands;           /* "LOG", "URL", "LOG NAME", "[NAME=]LOG..." */
 	int operands_min, operands_max; /* max -1 = any */
-	const char *summary;         /* one line for --help and the man page's verb list */
-	const struct sc_opt *options; /* without the frame's own */
-	size_t opts_size;            /* sizeof its options struct */
+	const char *summary;            /* one line for --help and the man page's verb list */
+	const struct sc_opt *options;   /* without the frame's own */
+	size_t opts_size;               /* sizeof its options struct */
 	int (*run)(const void *opts, char *const *operands, struct sc_err *err);
 };
 
 struct sc_program {
-	const char *name;            /* "sc-seal" */
-	const char *purpose;         /* NAME line of the man page: "seal rows into segments and archive them" */
-	const char *description;     /* a paragraph or two for --help; the man page has more */
+	const char *name; /* "sc-seal" */
+	const char *
+		purpose; /* NAME line of the man page: "seal rows into segments and archive them" */
+	const char *description; /* a paragraph or two for --help; the man page has more */
 	const struct sc_verb *verbs;
 	size_t verb_count;
 	const struct sc_example *examples; /* three or more, ended by {NULL} */
-	const int *statuses;         /* exit statuses this program can give, besides 0 and 64, ended by 0 */
-	bool first_meant;            /* where no verb is named, the first is meant: "sc-streams DIR" */
-	const char *partial;         /* what status 1 says here, where it is not that a part was done; NULL */
+	const int *statuses; /* exit statuses this program can give, besides 0 and 64, ended by 0 */
+	bool first_meant;    /* where no verb is named, the first is meant: "sc-streams DIR" */
+	const char
+		*partial; /* what status 1 says here, where it is not that a part was done; NULL */
 };
 
 int sc_program_main(const struct sc_program *program, int argc, char **argv);
 
 /* A program without verbs. STATUSES and EXAMPLES are arrays, ended by 0 and {NULL}. */
-#define SC_PROGRAM(NAME, PURPOSE, DESCRIPTION, OPERANDS, MIN, MAX, OPTS, OPTIONS, RUN, EXAMPLES, STATUSES) \
+#define SC_PROGRAM(NAME, PURPOSE, DESCRIPTION, OPERANDS, MIN, MAX, OPTS, OPTIONS, RUN, EXAMPLES, \
+		   STATUSES) \
 	int main(int argc, char **argv) \
 	{ \
-		static const struct sc_verb verb = { NULL, OPERANDS, MIN, MAX, PURPOSE, OPTIONS, \
-						     sizeof(OPTS), RUN }; \
-		static const struct sc_program program = { NAME, PURPOSE, DESCRIPTION, &verb, 1, EXAMPLES, \
-							   STATUSES, false, NULL }; \
+		static const struct sc_verb verb = { NULL,    OPERANDS, MIN,          MAX, \
+						     PURPOSE, OPTIONS,  sizeof(OPTS), RUN }; \
+		static const struct sc_program program = { NAME,     PURPOSE, DESCRIPTION, \
+							   &verb,    1,       EXAMPLES, \
+							   STATUSES, false,   NULL }; \
 		return sc_program_main(&program, argc, argv); \
 	}
 

@@ -321,16 +321,36 @@ static void short_option(FILE *out, const struct sc_opt *o)
 	option(out, &unlimited);
 }
 
-static void named_option(FILE *out, const struct sc_opt *table, struct sc_span name)
+static const struct sc_opt *named_option(const struct sc_opt *table, struct sc_span name)
 {
 	for (const struct sc_opt *o = table; o->name; o++) {
-		if (o->kind != SC_OPT_TITLE && sc_span_is(name, o->name)) {
-			short_option(out, o);
-			return;
-		}
+		if (o->kind != SC_OPT_TITLE && sc_span_is(name, o->name))
+			return o;
 	}
 	sc_say(SC_ERROR, "SC_OPT_SHORT_HELP names the unknown option --%.*s", (int)name.len,
 	       name.data);
+	return NULL;
+}
+
+static void listed_options(FILE *out, const struct sc_opt *table, const char *names)
+{
+	const char *others = strchr(names, ';');
+	const char *separator = "  Also: ";
+
+	for (const char *name = names; *name; name += strspn(name, "; ")) {
+		size_t len = strcspn(name, "; ");
+		const struct sc_opt *o = named_option(table, sc_span(name, len));
+
+		if (o && others && name > others) {
+			fprintf(out, "%s--%s", separator, o->name);
+			separator = ", ";
+		} else if (o) {
+			short_option(out, o);
+		}
+		name += len;
+	}
+	if (others)
+		fputc('\n', out);
 }
 
 static void short_options(FILE *out, const struct sc_opt *table)
@@ -342,12 +362,7 @@ static void short_options(FILE *out, const struct sc_opt *table)
 	while (list->name && !(list->kind == SC_OPT_TITLE && list->hidden))
 		list++;
 	if (list->name) {
-		for (const char *name = list->name; *name; name += strspn(name, " ")) {
-			size_t len = strcspn(name, " ");
-
-			named_option(out, table, sc_span(name, len));
-			name += len;
-		}
+		listed_options(out, table, list->name);
 		return;
 	}
 	for (const struct sc_opt *o = table; o->name && shown < SHORT_OPTIONS; o++) {
@@ -399,11 +414,11 @@ void sc_usage_short_help(FILE *out, const struct sc_usage *u, int verb)
 		short_options(out, u->tables[v ? verb : 0]);
 	examples(out, p, v, 2);
 	if (v)
-		fprintf(out, "\nSee '%s%s%s --help' for all options, and %s(1).\n", p->name,
-			v->name ? " " : "", v->name ? v->name : "", p->name);
+		fprintf(out, "\nSee '%s%s%s --help'", p->name, v->name ? " " : "",
+			v->name ? v->name : "");
 	else
-		fprintf(out, "\nSee '%s SUBCOMMAND -h', '%s --help' and %s(1).\n", p->name, p->name,
-			p->name);
+		fprintf(out, "\nSee '%s SUBCOMMAND -h', --help", p->name);
+	fprintf(out, ", %s(1) and 'man sc-guide'.\n", p->name);
 }
 
 void sc_usage_help(FILE *out, const struct sc_usage *u, int verb)

@@ -14,7 +14,7 @@
 
 #define IMPORT_ADVICE(first_edit) \
 	"to keep the times, use `sed '" first_edit "s/:\\?\\s/\",/; s/^/[null,\"/; s/$/]/' | " \
-	"sc-log append --mirror LOG`; see sc-tutorial(7)"
+	"sc-log append --mirror LOG`; see sc-guide(7)"
 
 enum kind {
 	UNKNOWN,

@@ -111,6 +111,19 @@ teardown() { sc_teardown; }
 	[[ $(count u) == 300 ]]
 }
 
+@test "a log is renamed without a copy if its directory archive is renamed too" {
+	rounds old 1 2
+	mv t u
+	log=u
+	refuses 65 renamed sc-seal u --archive ar
+	[[ $advice == *'rename the archive too'* ]]
+	mv ar/t ar/u
+	add 201 300 old u
+	sc-seal u --archive ar --ship
+	sc-log check u
+	[[ $(count u) == 300 && $(count ar/u) == 300 && $(ls ar) == u ]]
+}
+
 @test "an archive that was moved by hand is adopted once it is complete" {
 	rounds old 1 2
 	mv ar new

@@ -54,7 +54,8 @@ regenerate() {
 @test "every page that a page refers to exists" {
 	for page in "${pages[@]}" "$SC_ROOT"/man/guide/*.md; do
 		grep -hoP '^\.Xr \Ksc[a-z-]* [1-8]|\bsc(-[a-z0-9]+)?\([1-8](?=\))' "$page" | while IFS=' (' read -r name section; do
-			[[ -f $SC_ROOT/man/$name.$section ]] || { echo "$page: $name($section) is missing"; exit 1; }
+			[[ -f $SC_ROOT/man/$name.$section ]] || grep -q "^GUIDE_LINKS .* $name.$section" "$SC_ROOT/Makefile" ||
+				{ echo "$page: $name($section) is missing"; exit 1; }
 		done
 	done
 }
@@ -235,10 +236,13 @@ offered() {
 		[[ -f $to/share/bash-completion/completions/$program && -f $to/share/zsh/site-functions/_$program ]]
 	done
 	[[ -f $to/share/man/man7/sc.7 && -f $to/share/man/man5/sc-log.5 ]]
+	for name in tutorial cookbook operate books; do
+		[[ $to/share/man/man7/sc-$name.7 -ef $to/share/man/man7/sc-guide.7 ]]
+	done
 	links_work "$to/share/doc/sc"
 	[[ -z $(find "to here" -not -perm -004) ]]
 	make -s --no-print-directory -C "$SC_ROOT" OUT="$SC_BUILD" uninstall DESTDIR="$PWD/to here" PREFIX='/usr of us' >/dev/null
-	[[ -z $(find "to here" -type f) && -z $(find . -name usr -type f) ]]
+	[[ -z $(find "to here" -not -type d) && -z $(find . -name usr -type f) ]]
 }
 
 @test "sc-s3(7) documents every S3 variable, and the programs that use S3 refer to it" {

@@ -140,11 +140,16 @@ void sc_holdings_advise_other_owner(const struct sc_archive *archive, struct sc_
 
 int sc_holdings_refuse_renamed(const struct sc_archive *archive, struct sc_err *err)
 {
+	bool in_directory = strncmp(archive->record.url, "file:", 5) == 0;
+
 	sc_err_set(err, SC_E_DATA, TRIED, "its recorded archive '%s' has a different name",
 		   archive->record.url);
 	sc_err_next(err,
-		    "rename it back, or run: " SC_CMD
+		    "rename it back%s, or to copy the archive, run: " SC_CMD
 		    "sc-seal %s --archive %s --move-archive" SC_CMD_END,
+		    in_directory ? ", rename the archive too (unless another log uses it) "
+				   "and run sc-seal with --archive"
+				 : "",
 		    SC_WORD(sc_log_path(archive->log)),
 		    archive->relocated ? sc_store_url(archive->store)
 				       : SC_RECORD_DIRECTORY(&archive->record));

@@ -297,7 +297,7 @@ TEST(short_help)
 	       "\nExamples:\n"
 	       "  # show it\n  sc-one show\n"
 	       "  # append to it\n  sc-many append show\n"
-	       "\nSee 'sc-one --help' for all options, and sc-one(1).\n",
+	       "\nSee 'sc-one --help', sc-one(1) and 'man sc-guide'.\n",
 	       "");
 	RUN(one, "-h", "--help");
 	CHECK(strstr(child.out, "Exit status:") && !strstr(child.out, "json count"));
