@@ -16,6 +16,7 @@
 #ifndef SC_CAPTURE_CAPTURE_INTERNAL_H
 #define SC_CAPTURE_CAPTURE_INTERNAL_H
 
+#include <sys/param.h>
 #include <sys/stat.h>
 
 #include "base/clock.h"
@@ -269,6 +270,12 @@ static inline bool sc_feed_is_active(const struct sc_feed_connection *c)
 static inline bool sc_capture_dates_rows(const struct sc_capture *c)
 {
 	return c->o->store.path && !c->o->store.store && (c->o->standby || sc_capture_interval_ms(c));
+}
+
+/* Of the current message. One that came with the handshake must not fall into the preceding outage. */
+static inline int64_t sc_feed_arrival_us(const struct sc_capture *c)
+{
+	return MAX(c->message.received_us, c->listening.opened_us);
 }
 
 /* The feed is server-sent events or JSON Lines. */

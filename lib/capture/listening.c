@@ -143,7 +143,7 @@ void sc_feed_listening_reach(struct sc_capture *c, enum sc_outcome outcome)
 	l->outcome = outcome;
 	sc_client_credit(c->pipe.client, outcome);
 	if (sc_outcome_ends_outage(outcome) && !sc_outcome_ends_outage(before)) {
-		SC_FEED_TELL(c->active, SC_WATCH_DELIVERS, .received_us = c->monitor.message_us);
+		SC_FEED_TELL(c->active, SC_WATCH_DELIVERS, .received_us = sc_feed_arrival_us(c));
 		mark_change(c, SC_FEED_HEARD);
 		l->has_heard = true;
 	}

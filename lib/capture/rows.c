@@ -10,12 +10,6 @@
 #define CLOSING_BYTES_MAX (64u << 20)
 #define FIRST_ROW_MS 10000 /* from the first connection to the notice that no row has come */
 
-/* Of the current message. One that came with the handshake must not fall into the preceding outage. */
-static int64_t arrival_us(const struct sc_capture *c)
-{
-	return MAX(c->message.received_us, c->listening.opened_us);
-}
-
 /* The idle timers measure the feed's silence, so they do not run while our reader holds us up. */
 static void restart_row_timer(struct sc_capture *c)
 {
@@ -137,8 +131,8 @@ static void on_skipped(void *arg, struct sc_span shown, const struct sc_err *err
 
 	report_skipped(c, shown, err);
 	if (c->writer)
-		sc_feed_mark(c, sc_mark_unmapped(&c->marks, arrival_us(c), err->reason, m->payload,
-						 !is_text));
+		sc_feed_mark(c, sc_mark_unmapped(&c->marks, sc_feed_arrival_us(c), err->reason,
+						 m->payload, !is_text));
 }
 
 /* The marks of a message come before its rows, so that no commit has the rows without them. */
@@ -164,13 +158,13 @@ static int queue_lines(struct sc_capture *c, const struct sc_client_message *mes
 	if (c->writer && c->line_count)
 		sc_feed_mark(c, sc_resume_mark(&c->resume, c->line_count, &c->marks));
 	if (sc_capture_dates_rows(c) && c->line_count)
-		sc_feed_mark(c, sc_mark_arrival(&c->marks,
-						MAX(arrival_us(c), c->standby.earliest_us)));
+		sc_feed_mark(c, sc_mark_arrival(&c->marks, MAX(sc_feed_arrival_us(c),
+							       c->standby.earliest_us)));
 	rc = sc_feed_output(c, sc_bytes_span(&c->lines), err);
 	if (rc < 0)
 		return rc;
 	if (c->line_count && c->writer && !c->o->standby) /* standby.c reports every message */
-		sc_feed_listening_queued(c, arrival_us(c));
+		sc_feed_listening_queued(c, sc_feed_arrival_us(c));
 	c->result.messages += !c->replayed;
 	c->result.lines += c->line_count;
 	c->had_activity |= c->line_count > 0;

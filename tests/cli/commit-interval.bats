@@ -169,3 +169,9 @@ capture_three() {
 	wait_for lines writer.out 2
 	same <(sc-log read late --until "$end") got
 }
+
+@test "an outage ends exactly at a row that came with the handshake" {
+	feed early 1
+	capture --log t "$interval" -n 1
+	(($(date -d "$(jq -r .ended t/outages.jsonl)" +%s%6N) == $(time_of 1)))
+}

@@ -10,6 +10,7 @@ people's programs (tests/interop/feedserver.py can do much more). Prints its por
     want N           wait for N messages             run COMMAND (by the shell)
     http TEXT        (first step) send TEXT in place of the handshake response; prints `request LINE` for each request line,
                      and `body TEXT`
+    early TEXT       a text message in the same write as the handshake response
     next             the steps behind it are for the next connection; the last ones for all that follow
 After the steps it holds the connection until the client leaves. Pings are answered.
 """
@@ -111,8 +112,9 @@ class Peer:
         key = next(line.split(":", 1)[1].strip() for line in head.split("\r\n")
                    if line.lower().startswith("sec-websocket-key:"))
         accept = base64.b64encode(hashlib.sha1((key + "258EAFA5-E914-47DA-95CA-C5AB0DC85B11").encode()).digest())
+        early = b"".join(frame(1, arguments[0].encode()) for name, arguments in TURNS[0] if name == "early")
         self.writer.write(b"HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
-                          b"Sec-WebSocket-Accept: " + accept + b"\r\n\r\n")
+                          b"Sec-WebSocket-Accept: " + accept + b"\r\n\r\n" + early)
         print("asked", head.split(" ")[1], flush=True)
         for name, arguments in TURNS.pop(0) if len(TURNS) > 1 else TURNS[0]:
             await self.step(name, arguments)
