@@ -570,7 +570,8 @@ BENCHES = {"fanout": bench_fanout, "lagging": bench_lagging, "bulk": bench_bulk,
            "arrow": lambda b: bench_arrow(b, record, missing),
            **pipeline_benches(record, missing)}
 # These must fit into 22 minutes on two cores.
-DEFAULT_GROUPS = ("capture", "standby", "append", "bulk", "durable", "transfer", "search", "s3_replay", "fill", "questions", "streams")
+DEFAULT_GROUPS = ("capture", "split", "standby", "append", "bulk", "durable", "transfer", "search", "s3_replay", "fill",
+                  "questions", "streams")
 
 
 def main():

@@ -165,6 +165,31 @@ def capture_once(b, count, output):
     return count / elapsed
 
 
+def capture_cpu(b, path, count, options, expected):
+    """CPU microseconds for each message of a feed, up to a durable log, which must then have the lines of EXPECTED."""
+    feed, url = start_feed(b, path, path)
+    log, output = b.path("split"), b.path("ours.out")
+    cpu = timed([b.prog("sc-capture"), url, "--count", str(count), "--log", log, *options], os.devnull)[0]
+    b.stop(feed)
+    timed([b.prog("sc-log"), "read", "--payload", log], output)
+    if not filecmp.cmp(output, expected, shallow=False):
+        sys.exit("bench: the log does not have the messages")
+    shutil.rmtree(log)
+    return cpu / count * 1e6
+
+
+def bench_split(b, record):
+    count = 600_000
+    separate, joined = sample(b, MESSAGE, count), b.path("joined")
+    for parts in (3, 20):
+        with open(separate, "rb") as lines, open(joined, "wb") as frames:
+            frames.writelines(line[:-1] + b"\x1e" if number % parts else line for number, line in enumerate(lines, 1))
+        rounds = [(capture_cpu(b, joined, count, ["--split", r"\x1e"], separate),
+                   capture_cpu(b, separate, count, [], separate)) for _ in range(b.rounds)]
+        record(f"--split, {parts} in a frame, durable, CPU us each", "us", *zip(*rounds, strict=True),
+               "separate frames", 1, "less")
+
+
 def bench_capture(b, record):
     outputs = '| "$3" append --quiet "$4"', '--log "$4"', '--log "$4" --evolve'
     rounds = [[capture_once(b, 1_000_000, output) for output in outputs] for _ in range(b.rounds)]
@@ -177,4 +202,4 @@ def pipeline_benches(record, missing):
     """The groups of this file, by their names for --only."""
     return {"map": lambda b: bench_map(b, record), "where": lambda b: bench_where(b, record),
             "skip": lambda b: bench_skip(b, record), "capture": lambda b: bench_capture(b, record),
-            "pipeline": lambda b: bench_pipeline(b, record, missing)}
+            "split": lambda b: bench_split(b, record), "pipeline": lambda b: bench_pipeline(b, record, missing)}
