@@ -27,7 +27,9 @@ enum what {
 	HALT,
 	LEAVE,
 	TIME,
-	RANK
+	RANK,
+	MKTIME,
+	EXPAND_ZONE
 };
 
 static jv stop(const char *text)
@@ -374,6 +376,10 @@ static jv serve(struct sc_jq_run *run, jv request)
 		return halt(run, v);
 	case TIME:
 		return from_time(v);
+	case MKTIME:
+		return sc_jq_mktime(v);
+	case EXPAND_ZONE:
+		return sc_jq_expand_zone(v);
 	case RANK:
 		return rank(run, v);
 	case LEAVE:

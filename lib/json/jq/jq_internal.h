@@ -31,32 +31,32 @@
 
 struct sc_jq_number {
 	struct sc_span text;
-	double value;     /* what the jv holds: the double, or the mark */
+	double value; /* what the jv holds: the double, or the mark */
 	bool inexact;
-	bool own;         /* text is heap memory */
+	bool own; /* text is heap memory */
 };
 
 /* A container or string of the input whose bytes are printed when it comes out whole. */
 struct sc_jq_kept {
 	struct sc_table_entry entry; /* first; found by the address that `held` points to */
-	jv held;          /* a reference, so that no other value can get its address */
-	int length;       /* of an array: a slice shares the memory of the whole */
+	jv held;                     /* a reference, so that no other value can get its address */
+	int length;                  /* of an array: a slice shares the memory of the whole */
 	struct sc_json value;
 };
 
 enum sc_jq_sort { SC_JQ_NO, SC_JQ_TRUE, SC_JQ_SELF, SC_JQ_OTHER };
 
 struct sc_jq_result {
-	size_t at, len;   /* in results */
+	size_t at, len; /* in results */
 	enum sc_jq_sort sort;
 };
 
 struct sc_jq_run {
-	bool careful;     /* the program with guards runs: inexact numbers are marks */
-	bool escalate;    /* met an inexact number without guards: to be done again with them */
-	bool trapped;     /* would have rounded, or called halt_error: fails whatever else it does; `trap` says why */
-	bool rounds;      /* the former */
-	bool raised;      /* ended with an error that "?" would suppress */
+	bool careful;  /* the program with guards runs: inexact numbers are marks */
+	bool escalate; /* met an inexact number without guards: to be done again with them */
+	bool trapped; /* would have rounded, or called halt_error: fails whatever else it does; `trap` says why */
+	bool rounds; /* the former */
+	bool raised; /* ended with an error that "?" would suppress */
 	bool no_memory;
 	char trap[300];
 
@@ -66,7 +66,7 @@ struct sc_jq_run {
 	size_t kept_count, kept_cap;
 	struct sc_table by_address; /* of kept, filled at the first lookup */
 
-	jv request;       /* from the program to a guard */
+	jv request; /* from the program to a guard */
 	struct sc_bytes results;
 	struct sc_jq_result *list;
 	size_t list_count, list_cap;
@@ -126,6 +126,10 @@ int sc_jq_engine_run(struct sc_jq *engine, struct sc_span text, const struct sc_
 
 /* The input of fromdate_us: a time that starts with YYYY-MM-DD. */
 bool sc_jq_parse_time(struct sc_span text, int64_t *ret_us);
+/* The seconds since 1970 of a broken-down time in UTC, or null. Consumes VALUE. */
+jv sc_jq_mktime(jv value);
+/* Consumes [time, format, is local], and returns the format with %s, %z and %Z filled in. */
+jv sc_jq_expand_zone(jv arguments);
 
 /* For tests that compare the two paths. */
 void sc_jq_allow_fast_path(struct sc_jq *jq, bool allow);

@@ -34,7 +34,7 @@ static const char plain[] =
 
 /* libjq's fromdate accepts neither a fraction nor a zone. */
 static const char dates[] =
-	"def __sc_fromdate: fromdate;"
+	"def __sc_fromdate: [11,strptime(\"%Y-%m-%dT%H:%M:%SZ\")]|__sc_hook;"
 	"def fromdate: ([9,.]|__sc_hook) as $t|if $t then $t[0] else __sc_fromdate end;"
 	"def fromdateiso8601: fromdate;"
 	"def fromdate_us: ([9,.]|__sc_hook) as $t|if $t then $t[1]|tonumber else error("

@@ -5,7 +5,8 @@
 #include "json/jq/jq_internal.h"
 
 /* libjq asserts on a time that does not fit a struct tm and on a format that is not a string, and
- * leaks a malformed broken-down time. The format is copied to the stack. */
+ * leaks a malformed broken-down time. The format is copied to the stack. For the hooks, see
+ * jq_time.c. */
 static const char times[] =
 	"def __sc_tm($name): if type==\"array\" and"
 	" (.[:8]|(__sc_old and length<8) or any(.[];type!=\"number\" or isnan))"
@@ -13,11 +14,16 @@ static const char times[] =
 	"def __sc_time($name;$f;convert): if ($f|type!=\"string\" or length>65536)"
 	" then error($name+\" requires a string format\")"
 	" elif type==\"number\" then convert as $fits|. else __sc_tm($name) end;"
-	"def __sc_mktime: mktime; def mktime: __sc_tm(\"mktime\")|__sc_mktime;"
+	"def __sc_mktime: mktime; def mktime: __sc_tm(\"mktime\")"
+	"|if type!=\"array\" then __sc_mktime"
+	" else ([11,.]|__sc_hook)//error(\"invalid gmtime representation\") end;"
+	"def __sc_zoned($f;$local): [12,[.,$f,$local]]|__sc_hook;"
 	"def __sc_strftime(f): strftime(f);"
-	"def strftime($f): __sc_time(\"strftime/1\";$f;gmtime)|__sc_strftime($f);"
+	"def strftime($f): __sc_time(\"strftime/1\";$f;gmtime)"
+	"|__sc_strftime(__sc_zoned($f;false));"
 	"def __sc_local(f): strflocaltime(f);"
-	"def strflocaltime($f): __sc_time(\"strflocaltime/1\";$f;localtime)|__sc_local($f);"
+	"def strflocaltime($f): __sc_time(\"strflocaltime/1\";$f;localtime)"
+	"|__sc_local(__sc_zoned($f;true));"
 	"def todate: strftime(\"%Y-%m-%dT%H:%M:%SZ\"); def todateiso8601: todate;";
 
 /* libjq 1.6 leaks an error message unless both are strings. */

@@ -3,6 +3,7 @@
  * Method: known bad inputs; heap growth over repeated runs; comparison with unmodified libjq.
  */
 #include <jq.h>
+#include <time.h>
 
 #include "json/jq/jq.h"
 #include "../../check.h"
@@ -54,7 +55,53 @@ TEST(invalid_times_are_errors)
 {
 	expect(".t|todate", "{\"t\":1e18}", "error: ");
 	expect(".t|strflocaltime(\"%Y\")", "{\"t\":1e18,\"id\":9007199254740993}", "error: ");
+	expect("mktime", "[1e12,0,1,0,0,0,0,0]", "error: invalid gmtime representation");
 	expect("strftime(null)", "0", "error: strftime/1 requires a string format");
+}
+
+static void set_zone(const char *zone)
+{
+	CHECK_INT(setenv("TZ", zone, 1), 0);
+	tzset();
+}
+
+#define BERLIN "CET-1CEST,M3.5.0,M10.5.0/3"
+
+TEST(utc_times_do_not_depend_on_the_zone)
+{
+	static const char *const zones[] = { BERLIN, "EST5EDT,M3.2.0,M11.1.0",
+					     "<+1030>-10:30<+11>-11,M10.1.0,M4.1.0", "UTC0" };
+	/* The range is every hour of 2024. The space sends fromdate to libjq's parser. */
+	struct sc_jq *jq = compile(
+		"[(strptime(\"%d/%m/%Y %T\")|mktime|todate,strftime(\"%%s é%z %Z %12s %\")),"
+		"(\" 2024-07-01T12:00:00Z\"|fromdate),"
+		"first(range(1704067200;1735689600;3600)|"
+		"select((gmtime|mktime,(strftime(\"%s\")|tonumber))!=.))]");
+
+	for (size_t i = 0; i < COUNT(zones); i++) {
+		set_zone(zones[i]);
+		run(jq, "\"01/07/2024 12:00:00\"");
+		CHECK_STR(got,
+			  "[\"2024-07-01T12:00:00Z\",\"%s é+0000 UTC   1719835200 %\",1719835200]");
+	}
+	sc_jq_free(jq);
+}
+
+TEST(local_times_have_the_offset_of_their_season)
+{
+	set_zone(BERLIN);
+	/* The first two are in the hour that is repeated. */
+	expect("[.[],(.[2]|localtime)|strflocaltime(\"%R %z %Z %s\")]",
+	       "[1729989000,1729992600,1719835200]",
+	       "[\"02:30 +0200 CEST 1729989000\",\"02:30 +0100 CET 1729992600\","
+	       "\"14:00 +0200 CEST 1719835200\",\"14:00 +0200 CEST 1719835200\"]");
+	set_zone("UTC0");
+}
+
+/* libjq mistakes these results for its error codes. */
+TEST(the_last_seconds_of_1969_are_times)
+{
+	expect("map(gmtime|mktime)", "[-2,-1]", "[-2,-1]");
 }
 
 TEST(empty_matches_terminate)
@@ -122,7 +169,7 @@ TEST(builtins_do_not_leak)
 static void compare_with_libjq(const char *expression)
 {
 	static const char inputs[] =
-		"[null,7,-2.5,1425599621.5,\"\",\"aab, Ab\",\"£a€ b°\",[],[1,2,1,2,1],[\"a\",[1]],"
+		"[null,7,-3.5,1425599621.5,\"\",\"aab, Ab\",\"£a€ b°\",[],[1,2,1,2,1],[\"a\",[1]],"
 		"[2015,2,5,23,51,47,4,63],[2015,2,5],{\"a\":[1,2],\"b\":1}]";
 	jq_state *state = jq_init();
 	char program[400];
