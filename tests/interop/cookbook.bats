@@ -1,12 +1,14 @@
 #!/usr/bin/env bats
-# What sc-cookbook(7) and sc-s3(7) say about curl, mosquitto, journalctl, cryptofeed's files, protobuf and rclone, with the real programs.
-# setup: journal mosquitto rclone
+# The recipes that record a command, and what the guide and sc-s3(7) say about cryptofeed's files, protobuf and rclone.
+# All use the real programs.
+# setup: journal mosquitto postgresql rclone
 
 load ../lib/common
 load ../lib/guide
 
 setup() {
 	sc_setup
+	export SC_INTEROP
 	export PATH=$SC_INTEROP/rclone/bin:$PATH RCLONE_CONFIG=$PWD/rclone.conf
 }
 
@@ -56,50 +58,91 @@ outage_precedes() {
 	outage_precedes '"after\nrestart"'
 }
 
-# Puts the real programs in PATH, for a journal in the directory `journal` instead of the system's.
-use_own_journal() {
-	local libraries program
+# scenario CASE [WRAPPER]...: see commands.py
+scenario() { "${@:2}" python3 -B "$SC_TESTS/interop/commands.py" "$1" 3>&-; }
 
-	libraries=$SC_INTEROP/journal/usr/lib/$(uname -m)-linux-gnu
-	mkdir bin journal
-	for program in 'journalctl --directory journal' 'systemd-journal-remote --output journal/own.journal'; do
-		install /dev/stdin "bin/${program%% *}" <<-END
-			#!/bin/sh
-			export LD_LIBRARY_PATH='$libraries/systemd:$libraries'
-			exec '$(find "$SC_INTEROP/journal" -type f -executable -name "${program%% *}")' ${program#* } "\$@"
-		END
-	done
-	PATH=$PWD/bin:$PATH
+guide_scenario() { # HEADING CASE
+	follow_guide recipes.md "$1"
+	guide print recipes.md "$1" >section
+	scenario "$2"
 }
 
-write_journal() { # FIRST LAST
-	local n
+# In these namespaces, neither journald nor journalctl can see the system's journal.
+journal_scenario() {
+	local root=$SC_INTEROP/journal isolated=(unshare --map-root-user --mount --net) libraries
 
-	for n in $(seq "$1" "$2"); do
-		printf '__REALTIME_TIMESTAMP=%s\n__MONOTONIC_TIMESTAMP=%s\n_BOOT_ID=%032d\nMESSAGE=entry %s\n\n' "${EPOCHREALTIME/[.,]/}" "$n" 1 "$n"
-	done >entries
-	systemd-journal-remote --split-mode none "$PWD/entries"
+	"${isolated[@]}" true || skip "cannot create namespaces"
+	libraries=$root/usr/lib/$(uname -m)-linux-gnu
+	mkdir bin
+	find "$root" -type f -executable \( -name journalctl -o -name systemd-journald \) -exec ln -s {} bin \;
+	printf '%032d\n' 1 >machine-id
+	PATH=$PWD/bin:$PATH LD_LIBRARY_PATH=$libraries/systemd:$libraries scenario "$1" "${isolated[@]}" sh -ec '
+		mount -t tmpfs none /run
+		mount -t tmpfs none /var/log
+		mount --bind machine-id /etc/machine-id
+		ip link set lo up
+		exec "$@"' sh
 }
 
-@test "every entry of the journal is stored once across kills" {
-	local command last
+# PostgreSQL refuses to run as root.
+postgresql_scenario() {
+	unshare --map-user=1 true || skip "cannot create a user namespace"
+	unset "${!PG@}"
+	scenario "$1" unshare --map-user=1
+}
 
-	use_own_journal
-	command=$(guide print recipes.md 'The systemd journal')
-	for last in 40 80 120 160; do
-		write_journal $((last - 39)) "$last"
-		start capture sh -c "exec $command --log t"
-		wait_for has_row "entry $last"
-		stop capture KILL
-	done
-	same <(seq -f 'entry %g' 160) <(jq -r .MESSAGE rows)
-	sc-catchup t --contiguous 2>&1 >/dev/null | grep '3 outages'
+@test "MQTT: JSON is missing only in reported outages" {
+	use_mosquitto
+	guide_scenario MQTT Mqtt
+}
 
-	write_journal 161 200
-	start capture sh -c "exec ${command/--after-cursor/--cursor} --log t"
-	wait_for has_row 'entry 200'
-	same <(seq -f 'entry %g' 200) <(jq -r .MESSAGE rows)
-	sc-log info --json t | jq -e '.outages[] | select(.kind == "start" and .next_offset == 161) | .confirmed'
+@test "MQTT: binary payloads are missing only in reported outages" {
+	use_mosquitto
+	guide_scenario MQTT MqttHex
+}
+
+@test "MQTT: a stop during a burst garbles nothing, and loses at most one message" {
+	use_mosquitto
+	guide_scenario MQTT mqtt_stops
+}
+
+@test "MQTT: --sequence reveals what the broker drops from a full queue" {
+	use_mosquitto
+	guide_scenario MQTT mqtt_drops 2>errors
+	grep -E "^sc-capture: .* warning: .*gap" errors
+}
+
+@test "TCP lines are missing only in reported outages" {
+	guide_scenario "TCP lines" TcpLines
+}
+
+@test "a Python script's lines are missing only in reported outages" {
+	scenario PythonScript
+}
+
+@test "every polled response is stored" {
+	guide_scenario 'Poll a URL' polls
+}
+
+@test "an application's long, binary and last lines are stored unchanged" {
+	guide print recipes.md "Record an application's output" 2 >section
+	scenario application
+}
+
+@test "journal: every entry is stored once" {
+	journal_scenario Journal
+}
+
+@test "journal: the capture follows a new journald, and its replay is confirmed" {
+	journal_scenario journal_replays
+}
+
+@test "PostgreSQL: every change is stored once" {
+	postgresql_scenario Postgresql
+}
+
+@test "PostgreSQL: equal changes are not taken for a replay, and keep their line breaks" {
+	postgresql_scenario equal_changes
 }
 
 @test "cryptofeed's files give a Binance book" {
@@ -125,12 +168,15 @@ write_journal() { # FIRST LAST
 }
 
 @test "an encrypted copy shows no names or rows, and restores the log after an update" {
-	follow_guide recipes.md 'More recipes' 'Keep an encrypted copy of an archive'
+	follow_guide recipes.md 'More recipes' 'Copy an archive to B2 or Google'
+	rclone config create vault crypt remote="$PWD/offsite" password=test --obscure
+	sh copy-archive backup/trades vault:trades
 	run -1 grep -rE 'price|stream_id' offsite
 	[[ ! -e offsite/trades ]]
 	echo '{"price":104}' | sc-log append data/trades
-	rm -r fetched
-	sh -ec "$(guide print recipes.md 'Keep an encrypted copy of an archive' | sed -n '/^sc-seal/,$p')"
+	sc-seal data/trades --archive backup --force
+	sh copy-archive backup/trades vault:trades
+	rclone copy vault: fetched
 	sc-log restore trades --archive fetched --copy
 	prints <(sc-log read data/trades) sc-catchup trades
 }
