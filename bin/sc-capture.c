@@ -334,7 +334,8 @@ static const struct sc_opt options[] = {
 	  .help = "time between two updates of --metrics-file" },
 	SC_OPT_GROUP("Connection"),
 	SC_NET_OPTIONS(struct opts, net),
-	SC_OPT_SHORT_HELP("send map log count header options-file"),
+	SC_OPT_SHORT_HELP(
+		"send log source-cmd count options-file; standby resume idle map header for"),
 	{ .name = NULL },
 };
 
@@ -764,9 +765,8 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 
 static const struct sc_example examples[] = {
 	{ "Print the first ten messages", "sc-capture wss://ws.example/feed --count 10" },
-	{ "Fill a log with the trades of a feed",
-	  "sc-capture wss://ws.example/feed --send '{\"op\":\"subscribe\"}' --map "
-	  "'select(.event==\"trade\") | .data' --log data/trades" },
+	{ "Record a feed into a log",
+	  "sc-capture wss://ws.example/feed --send '{\"op\":\"subscribe\"}' --log data/trades" },
 	{ "Append the messages on which an earlier --map failed",
 	  "sc-capture --map .data --log data/trades data/trades/refused.jsonl" },
 	{ "Resume after a disconnect or a restart",
