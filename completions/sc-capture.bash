@@ -9,7 +9,7 @@ _sc_capture() {
 	elif [[ $prev == '=' ]]; then
 		prev=${COMP_WORDS[COMP_CWORD - 2]}
 	fi
-		options='--url --url-cmd --cmd-timeout --source-cmd --sse --envelope --data -s --send --send-file --send-follow --send-cmd --send-delay --send-encoding --reply --reply-stored --heartbeat --heartbeat-every --heartbeat-from --decode --dictionary --binary --text -m --map -r --raw --stamp --events --log --schema --evolve --skip-bad --store --lease-ttl --commit-interval --keep-store --poll --max-lag --standby --standby-url --standby-key --resume --resume-start --resume-from --resume-ordered --resume-reset-on --resume-reset-after --sequence --on-gap --reconnect-on --idle-rows -n --count --for --until-idle --exit-on --exit-on-close --exit-status --metrics-file --metrics-interval -H --header --header-file -T --token-file --user-file --origin --subprotocol --user-agent --ca --cert --key --server-name -k --insecure --proxy --connect-timeout -z --compress --upgrade-timeout --ping --pong-timeout -i --idle --max-message --read-ahead --retry --retry-for --retry-wait --retry-refused -v --verbose -q --quiet --json --options-file -h --help --version'
+		options='--url --url-cmd --cmd-timeout --source-cmd --sse --envelope --data -s --send --send-file --send-follow --send-cmd --send-delay --send-encoding --reply --reply-stored --heartbeat --heartbeat-every --heartbeat-from --decode --dictionary --split --binary --text -m --map -r --raw --stamp --events --log --schema --evolve --skip-bad --store --lease-ttl --commit-interval --keep-store --poll --max-lag --standby --standby-url --standby-key --resume --resume-start --resume-from --resume-ordered --resume-reset-on --resume-reset-after --sequence --on-gap --reconnect-on --idle-rows -n --count --for --until-idle --exit-on --exit-on-close --exit-status --metrics-file --metrics-interval -H --header --header-file -T --token-file --user-file --origin --subprotocol --user-agent --ca --cert --key --server-name -k --insecure --proxy --connect-timeout -z --compress --upgrade-timeout --ping --pong-timeout -i --idle --max-message --read-ahead --retry --retry-for --retry-wait --retry-refused -v --verbose -q --quiet --json --options-file -h --help --version'
 		paths=0
 		case $prev in
 		--url) kind=none ;;
@@ -29,6 +29,7 @@ _sc_capture() {
 		--heartbeat-from) kind=none ;;
 		--decode) kind=words words='none gzip deflate zstd' ;;
 		--dictionary) kind=files ;;
+		--split) kind=none ;;
 		--binary) kind=words words='base64 drop text' ;;
 		-m | --map) kind=none ;;
 		-r | --raw) kind=none ;;

@@ -147,7 +147,7 @@ int sc_holdings_refuse_renamed(const struct sc_archive *archive, struct sc_err *
 	sc_err_next(err,
 		    "rename it back%s, or to copy the archive, run: " SC_CMD
 		    "sc-seal %s --archive %s --move-archive" SC_CMD_END,
-		    in_directory ? ", rename the archive too (unless another log uses it) "
+		    in_directory ? ", or rename the archive too (unless another log uses it) "
 				   "and run sc-seal with --archive"
 				 : "",
 		    SC_WORD(sc_log_path(archive->log)),
