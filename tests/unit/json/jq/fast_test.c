@@ -527,7 +527,7 @@ static void check_dropped(struct sc_jq *jq, const char *program, const char *val
 		FAIL("%s must not skip %s", program, row);
 }
 
-TEST(skipped_rows_never_match)
+static void check_skipping(size_t programs)
 {
 	static const char *const sorted[][4] = {
 		{ "-9007199254740993", "0", "1", "9007199254740992" },
@@ -541,7 +541,7 @@ TEST(skipped_rows_never_match)
 	unsetenv("HOME"); /* with ~/.jq, libjq would compile every program */
 	random_state = 4;
 	sc_bytes_init(&text, TEXT_MAX);
-	for (int i = 0; i < 10000; i++) {
+	for (size_t i = 0; i < programs; i++) {
 		const char *program = generate(&text, "@B");
 		size_t type = below(4), min = below(4), max = min + below(4 - min);
 		struct sc_jq *jq = compiled(program);
@@ -557,5 +557,15 @@ TEST(skipped_rows_never_match)
 		sc_jq_free(jq);
 	}
 	sc_bytes_done(&text);
-	CHECK(skipped > 1500);
+	CHECK(skipped > programs * 15 / 100);
+}
+
+TEST(skipped_rows_never_match)
+{
+	check_skipping(10000);
+}
+
+TEST(a_sample_of_skipped_rows_never_matches)
+{
+	check_skipping(600);
 }
