@@ -23,3 +23,7 @@ scenario() { PYTHONPATH=$SC_INTEROP/socketio "${python_new[@]}" -B "$SC_TESTS/in
 @test "STOMP: a message with several frames gives a row for each" {
 	scenario batches
 }
+
+@test "the README's table has every recipe, and one without a real program has a mock" {
+	scenario listed
+}

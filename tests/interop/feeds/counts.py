@@ -11,7 +11,7 @@ import sys
 from itertools import pairwise
 
 from mock import Mock, text
-from scenarios import MOCKS, RECIPES, run_each, sc_log
+from scenarios import FEEDS, MOCKS, RECIPES, run_each, sc_log
 from week import recording
 
 BURST = 2000
@@ -187,12 +187,20 @@ async def batches(name):
         await recorder.stored(4)
 
 
+async def listed(name):
+    """The scenarios skip a recipe that has no mock, so the README must not claim one."""
+    lines = (FEEDS / "README.md").read_text().splitlines()
+    (row,) = (line for line in lines if line.startswith("|") and f"`{name}`" in line.split("|")[1])
+    assert "| real program" in row or name in (*RECIPES, Example.recipe), row
+
+
 async def main(scenario, *names):
     run, default = {
         "delivery": (delivery, [*RECIPES, "example"]),
         "repeat": (repeat, REPEATS),
         "attachments": (attachments, ["socketio"]),
         "batches": (batches, ["stomp"]),
+        "listed": (listed, [path.stem for path in FEEDS.glob("*.options")]),
     }[scenario]
     await run_each(scenario, run, names or default)
 
