@@ -86,12 +86,16 @@ def check_includes(layers):
 
 def read_symbols(objects):
     """The source that defines each symbol, and the symbols that each source needs."""
-    defined, needed = {}, {}
-    for source in sorted(LIB.rglob("*.c")):
-        listing = subprocess.check_output(["nm", "-gP", objects / source.with_suffix(".o")], text=True)
-        symbols = [line.split()[:2] for line in listing.splitlines()]
-        needed[source] = [name for name, kind in symbols if kind in "Uwv"]
-        defined.update((name, source) for name, kind in symbols if kind not in "Uwv")
+    sources = {str(objects / source.with_suffix(".o")): source for source in sorted(LIB.rglob("*.c"))}
+    defined, needed = {}, {source: [] for source in sources.values()}
+    listing = subprocess.check_output(["nm", "-AgP", *sources], text=True) if sources else ""
+    for line in listing.splitlines():
+        path, symbol = line.rsplit(": ", 1)
+        name, kind = symbol.split()[:2]
+        if kind in "Uwv":
+            needed[sources[path]].append(name)
+        else:
+            defined[name] = sources[path]
     return defined, needed
 
 

@@ -4,6 +4,8 @@
 #     tests/lint-new.sh [FILE]...
 #
 # A file is new unless it existed in the first release, under this name or an earlier one.
+# SC_LINT_ANALYZED names a commit that has passed. A file that is unchanged since then, as are its headers and .clang-tidy,
+# gets all checks but those of the static analyzer, which take nine tenths of the time.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -29,6 +31,23 @@ install_ruff() {
 	cp tests/lint-requirements.txt "$tools/installed"
 }
 
+was_analyzed() { # FILE FLAG...
+	local rule
+
+	[[ -n ${SC_LINT_ANALYZED-} ]] && git cat-file -e "$SC_LINT_ANALYZED:$1" 2>/dev/null || return
+	rule=$(gcc -MM "$@") || return
+	tr -d '\\' <<<"${rule#*:}" | xargs git --no-optional-locks diff --quiet "$SC_LINT_ANALYZED" -- .clang-tidy
+}
+
+tidy() { # HEADER_FILTER FILE
+	local flags=(-std=gnu11 -D_GNU_SOURCE '-DSC_VERSION="0"' -Ilib) options=(--quiet "--header-filter=$1")
+
+	! was_analyzed "$2" "${flags[@]}" || options+=('--checks=-clang-analyzer-*')
+	# The analyzer's default budget for a function is nine times larger, and takes too long.
+	clang-tidy "${options[@]}" "$2" -- "${flags[@]}" -fno-caret-diagnostics -Xclang -analyzer-config -Xclang max-nodes=25000
+}
+export -f was_analyzed tidy
+
 files=("$@")
 if [[ $# -eq 0 ]]; then
 	if ! git cat-file -e "$release" 2>/dev/null; then
@@ -52,10 +71,7 @@ done
 
 status=0
 if [[ ${#c[@]} -gt 0 ]]; then
-	# The analyzer's default budget for a function is nine times larger, and takes too long.
-	printf '%s\n' "${c[@]}" | xargs -P "$(nproc)" -I {} clang-tidy --quiet --header-filter="/(-$headers)$" {} -- \
-		-std=gnu11 -D_GNU_SOURCE -DSC_VERSION='"0"' -Ilib -fno-caret-diagnostics \
-		-Xclang -analyzer-config -Xclang max-nodes=25000 || status=1
+	printf '%s\n' "${c[@]}" | xargs -P "$(nproc)" -I {} bash -c 'tidy "$@"' tidy "/(-$headers)$" {} || status=1
 fi
 if [[ ${#python[@]} -gt 0 ]]; then
 	install_ruff

@@ -20,12 +20,13 @@ shopt -s nullglob globstar
 sources=({lib,bin,tests}/**/*.c)
 headers=({lib,bin,tests}/**/*.h)
 ours=({lib,bin}/**/*.[ch])
+shebang='^#!.*[/ ](ba)?sh( |$)'
 mapfile -t scripts < <(
 	git ls-files --cached --others --exclude-standard | while read -r file; do
 		case $file in
 		completions/*) ;; # generated; `make check-docs` has them read by their shells
 		*.sh | *.bash | *.bats) [[ -f $file ]] && echo "$file" ;;
-		*) [[ -f $file ]] && head -c 64 "$file" | head -n 1 | grep -aqE '^#!.*[/ ](ba)?sh( |$)' && echo "$file" ;;
+		*) [[ -f $file ]] && LC_ALL=C read -r -n 64 line <"$file" && [[ $line =~ $shebang ]] && echo "$file" ;;
 		esac
 	done
 )
@@ -34,7 +35,7 @@ layout() {
 	local file
 
 	need clang-format || return
-	clang-format --dry-run -Werror "${sources[@]}" 2>/dev/null && return
+	printf '%s\0' "${sources[@]}" | xargs -0 -n 100 -P "$(nproc)" clang-format --dry-run -Werror 2>/dev/null && return
 	for file in "${sources[@]}"; do
 		if ! clang-format "$file" | cmp -s - "$file"; then
 			fail "$file: not laid out as .clang-format says: make format FILES=$file"
