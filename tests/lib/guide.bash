@@ -9,7 +9,7 @@ follow_guide() {
 
 	[[ $EUID -eq 0 ]] || isolated+=(--map-root-user)
 	"${isolated[@]}" true || skip "cannot create network and PID namespaces"
-	examples=${examples:-$SC_ROOT/examples} TZ=UTC XDG_CACHE_HOME=$PWD/.cache \
+	examples=${examples:-$SC_ROOT/examples} TZ=${SC_GUIDE_TZ:-UTC} XDG_CACHE_HOME=$PWD/.cache \
 		timeout -s KILL 200 "${isolated[@]}" sh -ec 'ip link set lo up; "$@"; exit' sh \
 		python3 -B "$SC_TESTS/lib/guide.py" run "$SC_ROOT/man/guide/$1" "${@:2}" </dev/null 3>&-
 }
