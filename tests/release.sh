@@ -6,7 +6,7 @@
 # tests/README.md describes the parts. The default is all of them.
 set -eu
 cd "$(dirname "$0")/.."
-parts=(debian13 arm64 toolchain systemd autobahn other previous asan tsan large model guards)
+parts=(lint debian13 arm64 toolchain systemd autobahn other previous asan tsan zones large model guards)
 
 # Files of the release tier that are a part of their own.
 declare -A files=([arm64]=package/dist-arm64 [toolchain]=toolchain/current [systemd]=package/deb [autobahn]=interop/autobahn)
@@ -33,6 +33,8 @@ interop/cluster-shards SC_TAKEOVERS=100
 interop/every-file SC_EVERY_HARM=1
 interop/books SC_BOOK_SEEDS=20'
 
+part_lint() { step lint make lint; }
+
 part_debian13() { step debian13 tests/package/debian13.sh; }
 
 part_other() {
@@ -51,6 +53,16 @@ part_previous() { step previous tests/run.sh --tier release previous; }
 part_asan() { step asan make check-asan TIER=release; }
 
 part_tsan() { step tsan make check-tsan; }
+
+# At any date, at least one of these has summer time.
+part_zones() {
+	local zone guided
+
+	mapfile -t guided < <(grep -l follow_guide tests/*/*.bats | sed 's|^tests/||; s|\.bats$||')
+	for zone in America/New_York Australia/Sydney; do
+		step "guide in $zone" env SC_GUIDE_TZ=$zone tests/run.sh "${guided[@]}"
+	done
+}
 
 part_large() {
 	local file size

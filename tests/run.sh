@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Run the tests and count them.
 #
-#     tests/run.sh [--tier TIER[,TIER]] [--asan] [--case TEXT] [--skip SUITE/NAME]... [SUITE|SUITE/NAME]...
+#     tests/run.sh [--tier TIER[,TIER]] [--after TIER] [--asan] [--case TEXT] [--skip SUITE/NAME]... [SUITE|SUITE/NAME]...
 #
 # A TIER is quick, long or release, as tests/tiers.txt assigns them; the default is all three. --asan reads its ASan column.
 #
@@ -22,6 +22,7 @@
 # "all" (no argument) is all but "previous"; SUITE/NAME runs the files of a suite whose
 # name contains NAME. SC_BUILD is the build folder (build; build/asan for a sanitized one).
 # After "previous", cli and interop/feeds omit the cases that they would only repeat.
+# --after says that TIER has just been run, so "previous" omits its cases in the cli files that have not changed.
 # --case runs only the cases whose name contains TEXT, in files that have cases: bats, C and Python tests.
 # SC_TEST_LIMIT_S replaces the time limits of files and cases. SC_FAILED_LIST is a file to which the failures are appended.
 # --skip omits the files that SUITE/NAME would select.
@@ -69,7 +70,8 @@ declare -a failures=()
 all_tiers=quick,long,release
 tiers=$all_tiers
 column=plain
-previous=${SC_PREVIOUS:-808c9b94}
+previous=${SC_PREVIOUS:-$(<tests/released/last)}
+finished_tier=
 case_text=
 declare -a skips=() sets=()
 declare -A queued=() omitted_of=()
@@ -101,18 +103,30 @@ has_current_recipes() { # TREE
 	cmp -s <(code_of examples/{feeds,books}/*.options) <(code_of "$1"/examples/{feeds,books}/*.options)
 }
 
-# Print the job of this run that has the last release's copy of a file, with the same code and input. A cli file that reads the
-# manual or the examples tests something else there.
+helpers_of() { sed -En 's|^load ([a-z0-9_-]+)$|tests/cli/\1.bash|p' "$1"; } # SOURCE
+
+# A cli file that reads the manual or the examples tests something else in the last release's tree.
+reads_its_tree() { helpers_of "$1" | xargs grep -qE 'SC_ROOT|/man/|/examples/' "$1"; } # SOURCE
+
+# Print the cases of the last release's cli file that --after's tier has run, with the same code and helpers.
+finished_cases() { # cli/NAME
+	local source=tests/$1.bats file omitted
+
+	[[ -n $finished_tier && $1 == cli/* && -f $source ]] || return 0
+	tiers_select "$finished_tier" plain "$1" "$source" && ! reads_its_tree "$source" || return 0
+	for file in "$source" $(helpers_of "$source"); do
+		cmp -s "$file" "$work/previous/$file" || return 0
+	done
+	cases_of "$source" | grep -vxF -e "$omitted"
+}
+
+# Print the job of this run that has the last release's copy of a file, with the same code and input.
 twin_of() { # SUITE/NAME SOURCE
-	local -a helpers
 	local tree=previous
 
 	[[ -v omitted_of[previous/$1] ]] || return 1
 	case $1 in
-	cli/*)
-		mapfile -t helpers < <(sed -En 's|^load ([a-z0-9_-]+)$|tests/cli/\1.bash|p' "$2")
-		! grep -qE 'SC_ROOT|/man/|/examples/' "$2" "${helpers[@]}"
-		;;
+	cli/*) ! reads_its_tree "$2" ;;
 	interop/feeds)
 		[[ ! -v omitted_of[previous/upgraded/$1] ]] || tree=previous/upgraded
 		has_current_recipes "$work/$tree" && diff -rq -x __pycache__ {.,"$work/$tree"}/tests/interop/feeds >/dev/null
@@ -137,7 +151,7 @@ require_sets() { # SOURCE
 # job SUITE NAME LIMIT KIND FILE SOURCE: KIND is count ("N passed, N failed"), tap, status, or setup (no test itself).
 declare -a queue=()
 job() {
-	local suite=$1 name=$2 limit=$3 kind=$4 file=$5 source=$6 alone=- own skip twin omitted=
+	local suite=$1 name=$2 limit=$3 kind=$4 file=$5 source=$6 alone=- top line skip twin repeated omitted=
 
 	if [[ $name == *"$pattern"* ]]; then
 		matched=1
@@ -148,24 +162,33 @@ job() {
 	queued[$suite/$name]=1
 	if [[ $suite == previous ]]; then
 		tiers_select "$tiers" previous "${name#upgraded/}" "$source" || return 0
-		[[ $kind != tap ]] || omitted+=$(python3 -B tests/released/accept.py --endless "$previous" "$source") || exit 65
+		if [[ $kind == tap && $(<tests/released/differences.txt) == *"${name##*/}:"* ]]; then
+			omitted+=$(python3 -B tests/released/accept.py --endless "$previous" "$source") || exit 65
+		fi
 	elif [[ $kind != setup ]]; then
 		tiers_select "$tiers" "$column" "$suite/$name" "$source" || return 0
 	fi
 	for skip in "${skips[@]}"; do
 		[[ $suite/$name != "${skip%%/*}"/*"${skip#*/}"* ]] || return 0
 	done
-	if twin=$(twin_of "$suite/$name" "$source"); then
-		omitted+=$(cases_of "$source" | grep -vxF -e "${omitted_of[$twin]}")
+	if [[ $suite == previous ]]; then
+		repeated=$(finished_cases "$name")
+	elif twin=$(twin_of "$suite/$name" "$source"); then
+		repeated=$(cases_of "$source" | grep -vxF -e "${omitted_of[$twin]}")
+	fi
+	if [[ -n ${repeated-} ]]; then
+		omitted+=$'\n'$repeated
 		cases_of "$source" | grep -qvxF -e "$omitted" || return 0
 	fi
 	omitted_of[$suite/$name]=$omitted
 	[[ -z $case_text || $kind != status ]] || return 0
 	if [[ -f $source ]]; then
-		own=$(sed -n '1,30s/^[#/ *]*run: limit \([0-9]*\).*/\1/p' "$source" | head -1)
-		limit=$((own > limit ? own : limit))
-		sed -n '1,30p' "$source" | grep -q '^[#/ *]*run: alone' && alone=alone
-		sed -n '1,30p' "$source" | grep -q '^[#/ *]*run: last' && alone=last
+		mapfile -t -n 30 top <"$source"
+		for line in "${top[@]}"; do
+			[[ $line == *run:* && $line =~ ^[#/\ *]*run:\ ((alone|last)|limit\ ([0-9]+)) ]] || continue
+			alone=${BASH_REMATCH[2]:-$alone}
+			limit=$((BASH_REMATCH[3] > limit ? BASH_REMATCH[3] : limit))
+		done
 	fi
 	queue+=("$suite|$name|${SC_TEST_LIMIT_S:-$limit}|$kind|$alone|$file")
 	[[ $source != *tests/interop/*.bats ]] || require_sets "tests/interop/${source##*/}"
@@ -416,6 +439,7 @@ main() {
 		case $1:${2-} in
 		--tier:@(quick|long|release)*(,@(quick|long|release))) tiers=$2 ;;
 		--tier:all) tiers=$all_tiers ;;
+		--after:@(quick|long|release)) finished_tier=$2 ;;
 		--asan:*)
 			column=asan
 			shift
@@ -424,7 +448,7 @@ main() {
 		--case:?*) case_text=$2 ;;
 		--skip:?*/?*) skips+=("$2") ;;
 		*)
-			echo "tests/run.sh: invalid option '$1${2+ $2}'; use --tier quick|long|release|all, --asan, --case TEXT or --skip SUITE/NAME" >&2
+			echo "tests/run.sh: invalid option '$1${2+ $2}'; use --tier quick|long|release|all, --after TIER, --asan, --case TEXT or --skip SUITE/NAME" >&2
 			exit 64
 			;;
 		esac

@@ -89,6 +89,20 @@ runner() { env -i "${settings[@]}" PATH="${PATH//"$BATS_LIBEXEC:"/}" SC_PREVIOUS
 	[[ ${lines[-1]} == '3 passed, 1 failed' ]]
 }
 
+@test "a released case is not repeated after its tier, unless its file or a helper has changed" {
+	echo 'load helper' >>tests/cli/a.bats
+	echo : >tests/cli/helper.bash
+	release
+	run -0 runner --after quick previous/cli
+	[[ ${lines[-1]} == '1 passed, 0 failed' ]]
+	echo true >tests/cli/helper.bash
+	run -0 runner --after quick previous/cli
+	[[ ${lines[-1]} == '2 passed, 0 failed' ]]
+	product 2
+	run -1 runner --after quick previous/cli
+	[[ ${lines[-1]} == '1 passed, 1 failed' ]]
+}
+
 @test "the released feed tests run with the released recipes, and with today's if they differ" {
 	interop_file feeds venv 'grep -e --old "$SC_ROOT/examples/feeds/a.options"'
 	mkdir {examples,tests/interop}/feeds

@@ -19,6 +19,10 @@ simulate() { "${python_new[@]}" -B -u "$SC_TESTS/books/standby.py" "$SC_BUILD/in
 	simulate "${SC_STANDBY_SEEDS:-56}"
 }
 
+@test "so do they with the first eight seeds, which have each state of the standby and each form of heartbeat" {
+	simulate 8
+}
+
 @test "recordings survive the same faults, and their books match the venues' checksums" {
 	[[ -n ${SC_FEEDS-} ]] || skip 'SC_FEEDS is not set'
 	tar --zstd -xf "$SC_FEEDS/recorded.tar.zst"
