@@ -41,7 +41,7 @@ static const struct sc_opt options[] = {
 	  .arg = "HEADER",
 	  INTO(headers),
 	  .help = "send this header" },
-	SC_OPT_SHORT_HELP("json count"),
+	SC_OPT_SHORT_HELP("json count; quiet verbose"),
 	{ 0 },
 };
 static const struct sc_opt append_options[] = {
@@ -294,6 +294,7 @@ TEST(short_help)
 	       "\nOptions:\n"
 	       "      --json                print reports, messages and errors as JSON\n"
 	       "  -n, --count N             stop after N messages (default 10)\n"
+	       "  Also: --quiet, --verbose\n"
 	       "\nExamples:\n"
 	       "  # show it\n  sc-one show\n"
 	       "  # append to it\n  sc-many append show\n"
