@@ -124,6 +124,8 @@ class Source:
 
     replays = False  # it resends what the capture missed
     is_durable = False  # also after a restart of the server
+    has_backlog = False  # it sends its stored messages even without a valid cursor
+    is_ordered = True
     burst = 1000
     binary = EVERY_BYTE
 
@@ -184,8 +186,9 @@ class Scenario:
     def running(self) -> Iterator["Scenario"]:
         try:
             self.source.start()
+            self.publish_backlog()
             self.start_capture()
-            self.publish_until_heard()
+            self.recover(self.source.has_backlog)
             yield self
         finally:
             for pid in capture_processes():
@@ -244,6 +247,10 @@ class Scenario:
         until(is_heard, "a message on the new connection")
         self.catch_up()
 
+    def publish_backlog(self) -> None:
+        if self.source.has_backlog:
+            self.publish(1, is_required=True)
+
     def publish_live(self, count: int = 1, suffix: bytes = b"") -> None:
         self.publish(count, is_required=True, suffix=suffix)
         self.catch_up()
@@ -274,7 +281,8 @@ class Scenario:
             self.publish(count, is_required=self.source.is_durable)
             self.source.stop()
             self.source.start()
-        self.recover(self.source.is_durable)
+            self.publish_backlog()
+        self.recover(self.source.is_durable or self.source.has_backlog)
 
     def check(self) -> None:
         stored, missing = self.stored(), self.missing()
@@ -300,4 +308,5 @@ def verify(source: Source) -> None:
         scenario.end_capture(signal.SIGTERM)
         scenario.check()
         stored = scenario.stored()
-        assert stored == sorted(set(stored)), f"repeated or out of order: {stored}"
+        assert len(stored) == len(set(stored)), f"repeated: {stored}"
+        assert stored == sorted(stored) or not source.is_ordered, f"out of order: {stored}"

@@ -21,6 +21,9 @@
 #     mosquitto  mosquitto/                    the same
 #     nchan      nchan/                        the system's apt sources: nginx and its module
 #     journal    journal/                      the same: journalctl and systemd-journal-remote
+#     nats       nats/                         the same: nats-server
+#     centrifuge centrifuge/                   Go modules: centrifuge/go.sum; Go from conda-forge
+#     kubernetes kubernetes/                   conda-forge; with etcd
 #     ntfy       ntfy/                         conda-forge
 #     toolchain  toolchain/, libcurl-8.14.1/   conda-forge
 #     jq         jq/                           conda-forge
@@ -32,7 +35,7 @@
 #     java       java/                         Maven Central: java/jars.txt; needs mvn
 #
 # "quick" is venv, wsmsg and node, which need no micromamba. Without an argument, all sets but jq and those of the
-# release tier (autobahn, toolchain, java, glibc, compose) are installed.
+# release tier (autobahn, toolchain, java, glibc, compose, centrifuge, kubernetes) are installed.
 # A set that is up to date is left alone and needs no network.
 set -euo pipefail
 
@@ -203,15 +206,17 @@ extract_nchan() {
 	LC_ALL=C sed -i 's|/var/lib/nginx/body|nchan-message-files|' "$out/nchan/usr/lib/nginx/modules/ngx_nchan_module.so"
 }
 
-# Only the checker is kept, not the compiler or its caches.
-build_porcupine() {
-	local go=$out/porcupine/go
+# build_go DIRECTORY SOURCE GO_VERSION: only the program is kept, not the compiler or its caches.
+build_go() {
+	local go=$out/$1/go
 
-	conda_env porcupine/go go-nocgo=1.24.13
+	conda_env "$1/go" "go-nocgo=$3"
 	env -u GOROOT GOTOOLCHAIN=local CGO_ENABLED=0 GOMODCACHE="$go/modules" GOCACHE="$go/cache" "$go/bin/go" build \
-		-C "$here/cluster/linearizable" -mod=readonly -modcacherw -buildvcs=false -o "$out/porcupine/linearizable"
+		-C "$here/$2" -mod=readonly -modcacherw -buildvcs=false -o "$out/$1/${2##*/}"
 	rm -rf "$go"
 }
+
+go_set() { set_of "$1" "$(cat "$here/$2"/{go.mod,go.sum,main.go})" build_go "$@"; }
 
 lay_autobahn() {
 	conda_env autobahn python=2.7.15 pip=20.1.1
@@ -256,7 +261,8 @@ install_set() {
 		install_set python
 		conda_set minio --no-deps minio-server=2025.01.20.14.49.07
 		;;
-	porcupine) set_of porcupine "$(cat "$here"/cluster/linearizable/{go.mod,go.sum,main.go})" build_porcupine ;;
+	porcupine) go_set porcupine cluster/linearizable 1.24.13 ;;
+	centrifuge) go_set centrifuge centrifuge 1.26.3 ;;
 	s3)
 		install_set seaweedfs
 		overlay_set moto
@@ -266,6 +272,11 @@ install_set() {
 	mosquitto) set_of mosquitto "$(command -v mosquitto mosquitto_sub)" extract_mosquitto ;;
 	nchan) set_of nchan "$(</etc/debian_version)" extract_nchan ;;
 	journal) set_of journal "$(</etc/debian_version)" extract_debs journal systemd libsystemd-shared systemd-journal-remote ;;
+	nats) set_of nats "$(</etc/debian_version)" extract_debs nats nats-server ;;
+	kubernetes)
+		install_set etcd
+		conda_set kubernetes --no-deps kubernetes-server=1.34.3
+		;;
 	ntfy) conda_set ntfy --no-deps ntfy=2.21.0 ;;
 	jq) conda_set jq jq=1.8.2 ;;
 	java) set_of java "$(<"$here/java/jars.txt")" "$here/fetch-jars.sh" "$here/java/jars.txt" "$out/java" ;;
@@ -285,14 +296,14 @@ install_set() {
 	*)
 		echo "$0: no set is named '$1'; use quick, venv, python, wsmsg, socketio, clickhouse, node, durable, yjs, s3," \
 			"seaweedfs, minio, porcupine, autobahn, promtool, mosquitto, toolchain, glibc, compose, rclone, etcd," \
-			"nchan, journal, ntfy, postgresql, jq or java" >&2
+			"nchan, journal, nats, centrifuge, kubernetes, ntfy, postgresql, jq or java" >&2
 		exit 64
 		;;
 	esac
 }
 
 [[ $# -gt 0 ]] || set -- quick python socketio clickhouse durable yjs s3 minio porcupine promtool mosquitto rclone etcd postgresql \
-	nchan journal ntfy
+	nchan journal nats ntfy
 for name in "$@"; do
 	install_set "$name"
 done

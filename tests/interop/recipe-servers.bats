@@ -1,0 +1,15 @@
+#!/usr/bin/env bats
+# The recipes for ntfy and NATS against the real servers; see server_cases.py.
+# setup: ntfy nats
+
+load ../lib/common
+
+setup() { sc_setup; }
+teardown() { sc_teardown; }
+
+server_case() { python3 -B "$SC_TESTS/interop/server_cases.py" "$1" 3>&-; }
+
+@test "ntfy: nothing is lost through a burst, a cut, stops, a kill and a restart" { server_case ntfy; }
+@test "NATS: messages are lost only in reported outages" { server_case nats; }
+@test "NATS: large, empty and binary payloads are kept, and a refusal ends the capture" { server_case nats_limits; }
+@test "NATS: the advised edits store JSON and binary payloads" { server_case nats_advice; }
