@@ -20,7 +20,7 @@
 #     promtool   promtool/                     PATH, or the system's apt sources, in the version that they have
 #     mosquitto  mosquitto/                    the same
 #     nchan      nchan/                        the system's apt sources: nginx and its module
-#     journal    journal/                      the same: journalctl and systemd-journal-remote
+#     journal    journal/                      the same: journalctl and systemd-journald
 #     nats       nats/                         the same: nats-server
 #     centrifuge centrifuge/                   Go modules: centrifuge/go.sum; Go from conda-forge
 #     kubernetes kubernetes/                   conda-forge; with etcd
@@ -271,7 +271,7 @@ install_set() {
 	promtool) set_of promtool "$(command -v promtool)" extract_promtool ;;
 	mosquitto) set_of mosquitto "$(command -v mosquitto mosquitto_sub)" extract_mosquitto ;;
 	nchan) set_of nchan "$(</etc/debian_version)" extract_nchan ;;
-	journal) set_of journal "$(</etc/debian_version)" extract_debs journal systemd libsystemd-shared systemd-journal-remote ;;
+	journal) set_of journal "$(</etc/debian_version)" extract_debs journal systemd libsystemd-shared ;;
 	nats) set_of nats "$(</etc/debian_version)" extract_debs nats nats-server ;;
 	kubernetes)
 		install_set etcd
