@@ -7,29 +7,54 @@
 
 #include "base/bytes.h"
 
-static bool signal_member(pid_t leader, pid_t pid, int signo)
-{
-	const pid_t group = getsid(pid) == leader ? getpgid(pid) : -1;
+#define GROUPS_MAX 256
 
-	if (group <= 1 || group == leader)
-		return false;
-	/* The group includes a child that is being forked, but only SIGKILL is safe to repeat. */
-	return kill(signo == SIGKILL ? -group : pid, signo) == 0;
+static bool is_listed(const pid_t *groups, size_t count, pid_t group)
+{
+	for (size_t i = 0; i < count; i++)
+		if (groups[i] == group)
+			return true;
+	return false;
 }
 
-/* timeout(1) and job control create further process groups, and no system call lists those. */
+size_t sc_session_groups(pid_t leader, pid_t *ret_groups, size_t max)
+{
+	DIR *processes = opendir("/proc");
+	const struct dirent *entry;
+	size_t count = 0;
+
+	if (!processes)
+		return 0;
+	while (count < max && (entry = readdir(processes))) {
+		uint64_t pid;
+		pid_t group;
+
+		if (!sc_u64_parse(sc_span_str(entry->d_name), &pid) || getsid((pid_t)pid) != leader)
+			continue;
+		group = getpgid((pid_t)pid);
+		if (group > 1 && group != leader && !is_listed(ret_groups, count, group))
+			ret_groups[count++] = group;
+	}
+	closedir(processes);
+	return count;
+}
+
+/* timeout(1) forwards SIGTERM to its group, and a second one would interrupt their clean-up. */
+static bool signal_group(pid_t group, int signo)
+{
+	return (signo == SIGTERM && kill(group, signo) == 0) || kill(-group, signo) == 0;
+}
+
 bool sc_session_signal(pid_t leader, int signo)
 {
 	bool has_reached = kill(-leader, signo) == 0;
-	DIR *processes = has_reached && !signo ? NULL : opendir("/proc");
-	const struct dirent *entry;
-	uint64_t pid;
+	pid_t groups[GROUPS_MAX];
+	size_t count;
 
-	if (!processes)
-		return has_reached;
-	while ((entry = readdir(processes)))
-		if (sc_u64_parse(sc_span_str(entry->d_name), &pid))
-			has_reached |= signal_member(leader, (pid_t)pid, signo);
-	closedir(processes);
+	if (has_reached && !signo)
+		return true;
+	count = sc_session_groups(leader, groups, SC_COUNT(groups));
+	for (size_t i = 0; i < count; i++)
+		has_reached |= signal_group(groups[i], signo);
 	return has_reached;
 }

@@ -103,7 +103,10 @@ struct sc_feed_stream {
 struct sc_feed_command {
 	struct sc_child *child;
 	int output_fd;     /* open with `child`, so that the status is known when the output ends */
-	int lifeline[2];   /* open with `child`; a pipe that signals it when this process dies */
+	int lifelines[8][2]; /* open with `child`; pipes that signal its groups when this process dies */
+	size_t lifeline_count;
+	bool has_output;
+	struct sc_timer *timer; /* exists with `child` */
 	struct sc_err end; /* code 0 unless it has ended by itself */
 	bool has_succeeded, cannot_run;
 	bool is_started;
@@ -332,6 +335,7 @@ int sc_feed_source_ended(struct sc_feed_connection *c, struct sc_client_ended *e
 
 int sc_feed_command_start(struct sc_feed_connection *c, struct sc_child_options options,
 			  struct sc_err *err);
+void sc_feed_command_heard(struct sc_feed_connection *c); /* it has printed something */
 /* May wait half a second. OUTPUT, if it is not NULL, gets what the client has not read. */
 void sc_feed_command_stop(struct sc_feed_connection *c, struct sc_bytes *output);
 /* Once it is stopped: makes ENDED describe its end. */

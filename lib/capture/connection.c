@@ -91,6 +91,8 @@ static void on_message(void *arg, const struct sc_client_message *message)
 		c->capture->hooks->message(c, message);
 		return;
 	}
+	if (c->command.child)
+		sc_feed_command_heard(c);
 	if (c->stream.document.len + message->payload.len > c->o->connection.message_max)
 		take_document(c, false);
 	take_events(c, message);

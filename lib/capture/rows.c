@@ -73,6 +73,11 @@ void sc_feed_rows_explain(void *arg)
 				 "%llu message%s arrived, but no row was produced; run without "
 				 "--map to see what the feed sends",
 				 (unsigned long long)r->messages, r->messages == 1 ? "" : "s");
+	else if (c->o->source_command && c->o->separator.len)
+		c->o->events.say(
+			SC_NOTICE, "\"event\":\"no_messages\"",
+			"the command has printed no line, and --split divides only whole lines; "
+			"for another line end, pipe it through stdbuf -oL tr '\\0' '\\n'");
 	else if (c->o->source_command)
 		c->o->events.say(
 			SC_NOTICE, "\"event\":\"no_messages\"",

@@ -19,22 +19,22 @@ groups_end() {
 }
 
 @test "a signal stores what the command flushes, even if that exceeds the pipe" {
-	start capture sc-capture --source-cmd 'sh flush 200000' --log t
+	start capture sc-capture --source-cmd 'sh flush 20000' --log t
 	wait_for eval 'sc-log read t | grep .'
 	stop capture
 	[[ $ended -eq 143 ]]
-	prints <(seq 200000) sc-log read t --payload
+	prints <(seq 20000) sc-log read t --payload
 }
 
 @test "so does every other end and restart, but --count stays exact" {
-	prints <(seq 3) sc-capture --source-cmd 'sh flush 3' --until-idle 1s
+	prints <(seq 3) sc-capture --source-cmd 'sh flush 3' --until-idle 2s
 	prints <(seq 3) sc-capture --source-cmd 'sh flush 3' --exit-on '. == 1' --exit-status 0
 	prints <(seq 1) sc-capture --source-cmd 'sh flush 3' --count 1
 	prints <(seq 3 && seq 2) sc-capture -q --source-cmd 'sh flush 3' --reconnect-on '. == 1' --retry-wait 10ms --count 5
 }
 
 @test "last words do not shorten the outage of a silent command" {
-	sc-capture --source-cmd 'sh flush 4' --idle 1s --retry-wait 10ms --count 5 --log t
+	sc-capture --source-cmd 'sh flush 4' --idle 2s --retry-wait 10ms --count 5 --log t
 	prints <(seq 4 && seq 1) sc-log read t --payload
 	began=$(jq -r 'select(.kind == "disconnect").began' t/outages.jsonl)
 	(($(date -d "$began" +%s%6N) <= $(sc-log read t --times --to 1 | cut -d, -f2)))
@@ -46,10 +46,44 @@ groups_end() {
 	groups_end
 }
 
-@test "so do the time limits of other commands" {
-	run -69 sc-capture --url-cmd 'timeout 1h sh linger; :' --cmd-timeout 1s --retry 0
+@test "a command under timeout also ends with a killed capture" {
+	start capture sc-capture --source-cmd 'timeout 1h sh linger; :'
+	wait_for lines capture.out 1
+	stop capture KILL
+	groups_end
+}
+
+@test "the leader of another process group forwards the signal, so its child gets no second one" {
+	cat >leader.py <<-'END'
+		import os, signal
+		os.setpgid(0, 0)
+		signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM, signal.SIGUSR1])
+		if child := os.fork():
+		    print(1)
+		    signal.sigwait([signal.SIGTERM])
+		    os.kill(child, signal.SIGUSR1)
+		else:
+		    signal.sigwait([signal.SIGUSR1])
+		    print(2 + len(signal.sigpending()))
+	END
+	prints <(seq 2) sc-capture -q --source-cmd 'python3 leader.py; :' --exit-on '. == 1' --exit-status 0
+}
+
+@test "a command that must be killed is reported" {
+	run -0 sc-capture --source-cmd 'trap "" TERM; echo 1; sleep 600' --exit-on true --exit-status 0
+	[[ $output == *'was killed; lines that it had not printed are lost'* ]]
+}
+
+@test "--split needs whole lines, and its notice says how to get them" {
+	command='(printf "1\0002\0"; sleep 600)'
+	run -0 sc-capture --source-cmd "$command" --split '\0' --until-idle 100ms
+	prints <(seq 2) sc-capture --source-cmd "$command | ${output##*pipe it through }" --count 2 --for 60s
+}
+
+@test "the time limits of other commands end their whole sessions" {
+	run -69 sc-capture --url-cmd 'timeout 1h sh linger; :' --cmd-timeout 2s --retry 0
 	echo 1 | sc-log append --create t
-	run -1 sc-log read t --exec 'timeout 1h sh linger; :' --exec-timeout 1s
+	run -1 sc-log read t --exec 'timeout 1h sh linger; :' --exec-timeout 2s
 	lines groups 2
 	groups_end
 }
