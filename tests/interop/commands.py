@@ -266,7 +266,7 @@ def journal_replays():
 
 
 def equal_changes():
-    source, note = Postgresql(), f"a: \n\n 7\n{LONG_TEXT.decode()}"
+    source, note = Postgresql(), f"a: \r\nBEGIN 5\n\n 7\n{LONG_TEXT.decode()}"
     with Scenario(source).running() as scenario:
         for _ in range(FEW):
             source.sql(f"INSERT INTO notes VALUES ('{note}'), ('{note}')")
@@ -278,6 +278,7 @@ def equal_changes():
             scenario.start_capture()
     rows = run("sc-log", "read", "--payload", "t").stdout.splitlines()
     assert "\n".join(json.loads(row)["line"] for row in rows).count(note) == 2 * FEW
+    assert all(int(json.loads(row)["xid"]) > 5 for row in rows)
 
 
 def mqtt_stops():

@@ -185,6 +185,10 @@ async def batches(name):
         mock.produce(4)
         await mock.send("".join(mock.messages(mock.rows)) + "RECEIPT\nreceipt-id:1\n\n\0\n")
         await recorder.stored(4)
+        for before in ("\n", "RECEIPT\nreceipt-id:2\n\n\0"):
+            mock.produce(1)
+            await mock.send(before + "".join(mock.messages(mock.rows[-1:])))
+        await recorder.stored(6)
 
 
 async def listed(name):
