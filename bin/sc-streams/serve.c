@@ -463,10 +463,13 @@ static int serve_as_node(const struct serve_opts *o, const char *directory,
 		.engine = *settings,
 		.say = sc_say_fields,
 	};
+	struct sc_err warning;
 	int lock_fd, rc = parse_advertise(o, advertise, err);
 
 	if (rc == 0)
 		rc = sc_bucket_check(o->store, err);
+	if (rc == 0 && sc_bucket_is_scattered(o->store, &warning))
+		sc_say_err(SC_WARNING, &warning);
 	if (rc == 0)
 		rc = sc_ds_cache_create(directory, err);
 	if (rc < 0)

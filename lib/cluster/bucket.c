@@ -3,7 +3,9 @@
 
 #include <stdio.h>
 
+#include "slatedb/location.h"
 #include "slatedb/settings.h"
+#include "store/place.h"
 
 #define RETRY_FOR_MS 10000
 
@@ -48,6 +50,26 @@ void sc_bucket_close(struct sc_bucket *b)
 {
 	sc_store_close(b->store);
 	b->store = NULL;
+}
+
+bool sc_bucket_is_scattered(const char *url, struct sc_err *warning)
+{
+	struct sc_place manifests = { .path = NULL }, data = manifests;
+	struct sc_slate_location location;
+	const bool is_scattered = sc_slate_locate(url, &location, NULL) > 0 &&
+				  sc_place_parse(location.manifests, &manifests, NULL) == 0 &&
+				  sc_place_parse(location.data, &data, NULL) == 0;
+
+	if (is_scattered) {
+		sc_err_set(warning, SC_E_CONFIG, "the store has objects outside its prefix",
+			   "SlateDB encodes some characters of its name");
+		sc_err_next(warning, "a backup must also copy '%s' and '%s'",
+			    manifests.path ? manifests.path : manifests.shown,
+			    data.path ? data.path : data.shown);
+	}
+	sc_place_done(&manifests);
+	sc_place_done(&data);
+	return is_scattered;
 }
 
 int sc_bucket_database(const struct sc_bucket *b, unsigned shard, char ret_url[SC_STORE_URL_SIZE],

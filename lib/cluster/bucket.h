@@ -23,6 +23,8 @@ int sc_bucket_check(const char *url, struct sc_err *err);
 int sc_bucket_open(struct sc_bucket *b, const char *url, const char *kind, bool (*stop)(void *arg),
 		   void *stop_arg, struct sc_err *err);
 void sc_bucket_close(struct sc_bucket *b);
+/* Whether the store has objects outside URL, which a backup would miss. WARNING then names the places. */
+bool sc_bucket_is_scattered(const char *url, struct sc_err *warning);
 /* The URL of a shard's database. */
 int sc_bucket_database(const struct sc_bucket *b, unsigned shard, char ret_url[SC_STORE_URL_SIZE],
 		       struct sc_err *err);

@@ -137,10 +137,13 @@ static int join_store(struct sc_replication *r, struct sc_err *err)
 {
 	struct sc_bucket *b = &r->site.bucket;
 	struct sc_replica_mark mark;
+	struct sc_err warning;
 	int rc = sc_site_open(&r->site, &r->o, is_stopped, r, err);
 
 	if (rc < 0)
 		return rc;
+	if (r->o.candidate && sc_bucket_is_scattered(b->url, &warning))
+		sc_site_warn(&r->o, &warning);
 	rc = sc_descriptor_read(b->store, &b->descriptor, err);
 	if (rc == SC_E_NOLOG && sc_err_has_cause(err, SC_CAUSE_NO_STORE))
 		sc_err_next(err, "check the URL, or create the store with sc-log create --store or "

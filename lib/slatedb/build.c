@@ -32,6 +32,8 @@ static const char *const tuning[][2] = {
 	{ "object_store_cache_options.cache_on_flush", "true" },
 	{ "object_store_cache_options.cache_on_compaction", "true" },
 	{ "object_store_cache_options.part_size_bytes", "1048576" },
+	/* The cache's periodic scan outlives a closed database, and keeps these open for good. */
+	{ "object_store_cache_options.max_open_file_handles", "2" },
 };
 
 /* A process with many databases gives each a part of `alone`, but at least `least`. */
@@ -45,7 +47,6 @@ static const struct {
 	{ "compactor_options.worker.max_sst_size", 64 << 20, 4 << 20 },
 	{ "compactor_options.worker.max_fetch_tasks", 2, 1 },
 	{ "compactor_options.worker.bytes_to_fetch", 2 << 20, 256 << 10 },
-	{ "object_store_cache_options.max_open_file_handles", 64, 8 },
 };
 
 /* Such a process also polls less. A writer only learns of finished compactions later. */

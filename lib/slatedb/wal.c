@@ -14,6 +14,7 @@
 #include "base/clock.h"
 #include "base/endian.h"
 #include "base/sys.h"
+#include "slatedb/location.h"
 #include "slatedb/value.h"
 #include "slatedb/wal_internal.h"
 
@@ -50,6 +51,7 @@ int sc_slate_wal_open(const char *url, const struct sc_slate_settings *settings,
 						    .stop = settings->stop,
 						    .stop_arg = settings->stop_arg };
 	struct sc_slate_wal *wal = sc_calloc(1, sizeof(*wal));
+	struct sc_slate_location location;
 	struct sc_ffi_call call;
 	int rc;
 
@@ -60,7 +62,9 @@ int sc_slate_wal_open(const char *url, const struct sc_slate_settings *settings,
 	if (rc == 0)
 		rc = sc_place_parse(url, &wal->place, err);
 	if (rc == 0)
-		rc = sc_store_open(url, &requests, &wal->names, err);
+		rc = sc_slate_locate(url, &location, err);
+	if (rc >= 0)
+		rc = sc_store_open(location.data, &requests, &wal->names, err);
 	call = new_call(wal, err);
 	if (rc == 0)
 		rc = sc_slate_bucket(&call, &wal->place, &wal->store);

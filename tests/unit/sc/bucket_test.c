@@ -1,4 +1,6 @@
 /* The whole contract of <sc/streams.h> on a bucket of several shards, and what only buckets do. */
+#include <glob.h>
+
 #include "durable/node/placement.h"
 #include "fixture.h"
 #include "sc/streams.h"
@@ -109,6 +111,38 @@ TEST(one_lost_lease_fails_every_call_and_frees_every_shard)
 	RETURNS(open_with_cache("lost", "lost", &store, &error), 0);
 	expect_all("/s", "ab");
 	end();
+}
+
+static size_t count_descriptors(void)
+{
+	glob_t found;
+	size_t count;
+
+	CHECK_INT(glob("/proc/self/fd/*", GLOB_NOSORT, NULL, &found), 0);
+	count = found.gl_pathc;
+	globfree(&found);
+	return count;
+}
+
+/* SlateDB encodes the name, which must not hide the database from the next open. */
+TEST(reopening_leaves_at_most_three_descriptors)
+{
+	const size_t rounds = 12;
+	size_t allowed;
+
+	options = (struct sc_streams_bucket_options){ .shards = 1 };
+	begin("re~opened", NULL);
+	end();
+	allowed = count_descriptors() + 3 * rounds;
+	for (size_t i = 0; i < rounds; i++) {
+		RETURNS(open_with_cache("re~opened", "re~opened", &store, &error), 0);
+		RETURNS(append("x"), 0);
+		sc_streams_close(store);
+	}
+	options.shards = SHARDS;
+	for (int ms = 0; ms < WAIT_MS && count_descriptors() > allowed; ms += 10)
+		usleep(10000);
+	CHECK(count_descriptors() <= allowed);
 }
 
 TEST(wrong_options_and_caches_are_refused)
