@@ -20,6 +20,7 @@ consume() {
 		offset=${line#\[}
 		offset=${offset%%,*}
 		if [ $((n % 5)) -eq 0 ] || [ "$offset" -eq 23 ]; then
+			sync "$1" "$work" # an acknowledged row is not delivered again after a power cut
 			echo "$offset" >"$work/acks"
 		fi
 	done

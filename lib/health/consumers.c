@@ -131,7 +131,7 @@ void sc_exam_consumers(struct sc_exam *e)
 	sc_health_each_consumer(e->log, examine_consumer, e);
 	examine_skip_file(e, last.text, last.skip_file);
 	/* The file of a server's client is unknown, so this is all that can be said about it. */
-	if (sc_exam_is_within(last.updated_us, SC_HEALTH_RECENT_MS))
+	if (last.set_aside && sc_exam_is_within(last.updated_us, SC_HEALTH_RECENT_MS))
 		sc_exam_add(e, SC_FOUND_WAS_SET_ASIDE,
 			    "consumer '%s' set rows aside %s ago (%" PRIu64
 			    " in that run); if you have replayed them, do nothing, and this report "

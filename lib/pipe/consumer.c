@@ -4,11 +4,12 @@
 #include <libgen.h>
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/stat.h>
 
 #include "cli/opt.h"
 #include "cli/say.h"
-#include "log/report/status.h"
+#include "log/report/jobs.h"
 
 /* Whether two paths name one file, which need not exist yet. */
 static bool same_file(const char *path_a, const char *path_b)
@@ -69,6 +70,51 @@ int sc_consumer_check(const struct sc_consumer_options *o, struct sc_err *err)
 				    "use " SC_CONSUMER_NAME_RULE);
 	warn_of_surprises(o);
 	return 0;
+}
+
+static bool has_content(const char *path)
+{
+	struct stat st;
+
+	return path && stat(path, &st) == 0 && st.st_size;
+}
+
+static void warn_of_takeover(const struct sc_consumer_options *o, const struct sc_status *last,
+			     uint64_t finished)
+{
+	/* A replay may begin with the very row on which the job is stuck. */
+	const bool hides_failure = last->failing && !has_content(o->cursor);
+
+	if (hides_failure || (o->cursor && sc_jobs_is_takeover(last, finished)))
+		sc_say(SC_WARNING, SC_JOBS_TAKEOVER, o->name, last->finished + 1, finished + 1);
+}
+
+/* Reports are not synced, and follow the cursor by up to a second. */
+static void restore_alarm(const struct sc_consumer_options *o, const char *log,
+			  struct sc_status *last)
+{
+	char path[PATH_MAX];
+
+	if (has_content(last->skip_file) || !has_content(o->exec.skip) ||
+	    !realpath(o->exec.skip, path))
+		return;
+	sc_span_copy(last->skip_file, sizeof(last->skip_file), sc_span_str(path));
+	last->set_aside = 0;
+	(void)sc_status_write_consumer(log, o->name, last, !o->name, NULL);
+}
+
+void sc_consumer_begin(const struct sc_consumer_options *o, const char *log, uint64_t finished)
+{
+	char name[SC_STATUS_NAME_SIZE];
+	struct sc_status last;
+
+	if (!o->name && !o->cursor)
+		return;
+	last = sc_status_read(log,
+			      o->name ? sc_status_of_consumer(o->name, name) : SC_STATUS_SET_ASIDE);
+	if (o->name)
+		warn_of_takeover(o, &last, finished);
+	restore_alarm(o, log, &last);
 }
 
 int sc_consumer_start(const char *start, uint64_t *ret_offset, struct sc_err *err)

@@ -60,6 +60,9 @@ static inline int sc_consumer_ack_fd(const struct sc_consumer_options *options)
 }
 
 int sc_consumer_check(const struct sc_consumer_options *options, struct sc_err *err);
+/* Compares a run that starts after FINISHED with the reports in LOG, before it creates its cursor or
+ * reports anything. Warns if it takes over a name, and restores a lost alarm for its skip file. */
+void sc_consumer_begin(const struct sc_consumer_options *options, const char *log, uint64_t finished);
 /* Parses --start: 1 for latest, or 0 with an offset, which is 0 for earliest. */
 int sc_consumer_start(const char *start, uint64_t *ret_offset, struct sc_err *err);
 

@@ -15,6 +15,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/sync.h"
 #include "cli/append.h"
 
 /* One mark a line: a pipe of 64 KiB and our buffer hold fewer lines than this unless they are
@@ -39,7 +40,7 @@ struct sc_output {
 	uint64_t position; /* bytes out */
 	uint64_t settled;  /* of a file: bytes that were synced */
 	uint64_t taken_offset;
-	bool finishing, backlogged, mid_line;
+	bool finishing, backlogged, mid_line, has_synced;
 	struct mark *marks;
 	size_t first, count;
 };
@@ -352,7 +353,7 @@ int sc_output_settle(struct sc_output *o, struct sc_err *err)
 {
 	if (o->kind != FILE_ || o->settled == o->position)
 		return 0;
-	if (sc_sys_fdatasync(o->fd) < 0)
+	if (sc_sync_output(o->fd, &o->has_synced) < 0)
 		return write_error(o, errno, err);
 	o->settled = o->position;
 	return 0;

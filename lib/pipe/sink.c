@@ -3,8 +3,10 @@
 
 #include <errno.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 
 #include "base/file.h"
+#include "base/sync.h"
 #include "net/loop/input.h"
 #include "pipe/exec.h"
 #include "pipe/output.h"
@@ -18,7 +20,9 @@ struct sc_sink {
 	struct sc_exec *exec;  /* NULL without */
 	struct sc_input *acks; /* NULL without ack_fd */
 	uint64_t acked;
-	uint64_t last_put; /* highest offset put */
+	uint64_t last_put;  /* highest offset put */
+	struct stat synced; /* the output of exec, when it was last synced */
+	bool has_synced;
 	bool was_full;
 	bool has_failed;
 	struct sc_err error;
@@ -300,9 +304,29 @@ bool sc_sink_idle(struct sc_sink *s)
 	return s->o.ack_fd < 0 || s->acked >= s->last_put;
 }
 
+/* The command inherits our output, so what it prints to a file is its work on the rows. */
+static int settle_exec(struct sc_sink *s, struct sc_err *err)
+{
+	struct stat st;
+
+	if (fstat(s->o.fd, &st) < 0 || !S_ISREG(st.st_mode) || !st.st_size ||
+	    sc_stat_same(&st, &s->synced))
+		return 0;
+	s->synced = st;
+	if (sc_sync_output(s->o.fd, &s->has_synced) == 0)
+		return 0;
+	sc_err_sys(err, SC_E_IO, errno, "cannot write to");
+	return sc_err_on(err, "output", s->o.name);
+}
+
+static int settle(struct sc_sink *s, struct sc_err *err)
+{
+	return s->exec ? settle_exec(s, err) : sc_output_settle(s->output, err);
+}
+
 int sc_sink_settle(struct sc_sink *s, struct sc_err *err)
 {
-	if (!s->output || (!s->unsynced.code && sc_output_settle(s->output, &s->unsynced) == 0))
+	if (!s->unsynced.code && settle(s, &s->unsynced) == 0)
 		return 0;
 	if (err)
 		*err = s->unsynced;

@@ -69,7 +69,7 @@ uint64_t sc_sink_undelivered(const struct sc_sink *sink);
 void sc_sink_finish(struct sc_sink *sink);
 /* Everything put is out and taken; with --exec and --ack-fd it is finished. */
 bool sc_sink_idle(struct sc_sink *sink);
-/* Before a cursor may move to sc_sink_done: file output is synced. */
+/* Before a cursor may move to sc_sink_done: file output is synced, a command's too. */
 int sc_sink_settle(struct sc_sink *sink, struct sc_err *err);
 
 #endif

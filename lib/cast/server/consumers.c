@@ -213,12 +213,21 @@ static struct sc_position *position_of(struct sc_visit *v)
 	return &v->position;
 }
 
-static void join(struct sc_visit *v, const char *name)
+static void join(struct sc_visit *v, const struct sc_progress_report *report)
 {
+	const char *name = report->name;
+	const struct sc_status *saved;
+
 	load(v->host, name); /* a local run may have ended since the last exchange */
 	v->consumer = find_or_add(v->host, name);
 	if (!v->consumer)
 		return;
+	saved = &v->consumer->saved;
+	/* A healthy job may have finished rows before its first report. */
+	if (saved->failing && saved->started_us != report->run.started_us &&
+	    sc_jobs_is_takeover(saved, report->finished))
+		sc_app_say(v->app, SC_WARNING, "stream '%s': " SC_JOBS_TAKEOVER, v->host->name,
+			   name, saved->finished + 1, report->finished + 1);
 	v->consumer->retired = false;
 	LIST_INSERT_HEAD(&v->consumer->visits, v, consumer_link);
 }
@@ -252,7 +261,7 @@ void sc_consumers_message(struct sc_visit *v, struct sc_span text)
 		return;
 	sc_position_report(position_of(v), v->host->stream, report.finished);
 	if (!v->consumer && report.name[0])
-		join(v, report.name);
+		join(v, &report);
 	if (!v->consumer)
 		return;
 	/* A run repeats its count after a reconnect, and the next run begins with 0. */

@@ -661,6 +661,7 @@ int sc_intake_run(struct sc_log **log, const struct sc_intake_options *options,
 {
 	struct sc_intake in = { .log = log, .o = options, .result = ret_result, .err = err };
 	int pending_fd = sc_pending_announce(sc_log_path(*log), options->interval_ms);
+	struct sc_err unsynced;
 	int rc;
 
 	memset(ret_result, 0, sizeof(*ret_result));
@@ -673,6 +674,10 @@ int sc_intake_run(struct sc_log **log, const struct sc_intake_options *options,
 		rc = note_handled(&in);
 	if (rc == 0 && in.discard) /* the next run's refused lines must start on a new line */
 		rc = set_aside(&in, NULL, SC_SPAN("\n"), false);
+	if (rc == 0)
+		rc = sc_intake_sync_bad(&in, err);
+	else if (sc_intake_sync_bad(&in, &unsynced) < 0)
+		options->warn(&unsynced);
 	options->progress->read = ret_result->lines + lines_left(&in);
 	ret_result->skipped += in.skipped_late;
 	sc_gaps_finish(&in.gaps);

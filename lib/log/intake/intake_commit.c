@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/sync.h"
 #include "base/thread.h"
 #include "cli/append.h"
 #include "cli/meter.h"
@@ -64,11 +65,10 @@ static int append(struct sc_intake *in, struct sc_batch *b, struct sc_log_commit
 	return rc;
 }
 
-/* A source is not read again below its stored offset, so refused lines must be durable first. */
-static int sync_bad_file(struct sc_intake *in, struct sc_err *err)
+int sc_intake_sync_bad(struct sc_intake *in, struct sc_err *err)
 {
-	if (!(in->o->source || in->o->mirror) || !atomic_exchange(&in->bad_unsynced, false) ||
-	    sc_sys_fdatasync(in->o->bad_fd) == 0 || errno == EINVAL)
+	if (in->o->bad_fd < 0 || !atomic_exchange(&in->bad_unsynced, false) ||
+	    sc_sync_output(in->o->bad_fd, &in->bad_has_synced) == 0)
 		return 0;
 	sc_err_sys(err, SC_E_IO, errno, "cannot sync");
 	return sc_err_on(err, "file", in->o->bad_name);
@@ -78,7 +78,7 @@ int sc_intake_commit(struct sc_intake *in, struct sc_batch *b, struct sc_err *er
 {
 	struct sc_log_commit commit;
 	struct sc_err warning;
-	int rc = sync_bad_file(in, err);
+	int rc = sc_intake_sync_bad(in, err);
 
 	if (rc == 0)
 		rc = append(in, b, &commit, err);

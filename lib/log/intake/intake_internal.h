@@ -73,12 +73,15 @@ struct sc_intake {
 	struct sc_err out_err;     /* once out_failed */
 	atomic_bool append_failed; /* what comes after must not be appended */
 	atomic_bool bad_unsynced;  /* lines were set aside since the last commit */
+	bool bad_has_synced;
 	atomic_bool out_failed;    /* print no more */
 	int done_fd;               /* an eventfd: readable when the job is done */
 };
 
 int sc_intake_init(struct sc_intake *in, sc_batch_readd *readd);
 void sc_intake_done(struct sc_intake *in); /* no job may be unsettled */
+/* The --skip-bad file may have the only copy of its lines. Not beside a commit in the other thread. */
+int sc_intake_sync_bad(struct sc_intake *in, struct sc_err *err);
 /* Commits BATCH and empties it. SC_E_STALE: nothing was done, because the schema has changed. */
 int sc_intake_commit(struct sc_intake *in, struct sc_batch *batch, struct sc_err *err);
 /* Starts that commit for the filled batch, in the other thread if possible, and swaps the batches. */

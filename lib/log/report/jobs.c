@@ -257,6 +257,17 @@ bool sc_jobs_update_consumer(struct sc_status *status, const struct sc_consumer_
 	return has_changed || was_failing != status->failing;
 }
 
+bool sc_jobs_is_takeover(const struct sc_status *status, uint64_t finished)
+{
+	/* After a kill or a power cut, the report is older than the cursor. */
+	const bool may_be_stale = (status->end == SC_RUN_UNFINISHED && !status->failing) ||
+				  status->run_boot != this_boot();
+
+	if (!status->updated_us || status->retired)
+		return false;
+	return finished < status->finished || (finished > status->finished && !may_be_stale);
+}
+
 static const char *served_name(const char *consumer, char name[SC_STATUS_NAME_SIZE])
 {
 	snprintf(name, SC_STATUS_NAME_SIZE, "%s" SERVED, consumer);

@@ -11,6 +11,8 @@
 #ifndef SC_LOG_REPORT_JOBS_H
 #define SC_LOG_REPORT_JOBS_H
 
+#include <inttypes.h>
+
 #include "log/report/status.h"
 
 /* Whether the machine has booted since ALIVE_US, so recently that its services may still start. */
@@ -54,6 +56,12 @@ struct sc_consumer_run {
 /* Applies the progress of RUN to a consumer's STATUS. Returns whether that needs to be written. */
 bool sc_jobs_update_consumer(struct sc_status *status, const struct sc_consumer_run *run,
 			     uint64_t finished, bool has_caught_up);
+/* Whether a run that starts after FINISHED seems to be another job than the one that left STATUS. */
+bool sc_jobs_is_takeover(const struct sc_status *status, uint64_t finished);
+/* Its arguments are the name, and the offsets at which the two jobs continue. */
+#define SC_JOBS_TAKEOVER \
+	"consumer '%s' was left at offset %" PRIu64 ", and this run takes over its name at offset %" PRIu64 \
+	"; if that was another job, the check misses its failures until it runs again, so omit --name from a replay"
 /* As sc_status_hold, for a server with a connection of CONSUMER. It does not count as a local reader. */
 int sc_jobs_hold_served(const char *log, const char *consumer);
 bool sc_jobs_consumer_runs(const char *log, const char *consumer);
