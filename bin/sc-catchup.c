@@ -2,10 +2,10 @@
  * server. */
 #include <stdio.h>
 
-#include "base/plural.h"
 #include "cli/meter.h"
 #include "cli/program.h"
 #include "cli/stop.h"
+#include "history/advice.h"
 #include "history/fill.h"
 #include "history/outages.h"
 #include "history/history.h"
@@ -259,24 +259,6 @@ static int check(const struct opts *o, char *const *operands, struct sc_err *err
 	return sc_selection_check(&o->rows, TRIED, err);
 }
 
-/* A range that reaches beyond what there is. */
-static int say_end(const struct opts *o, const struct sc_source *s, struct sc_err *err)
-{
-	uint64_t first, next;
-	int rc = sc_history_bounds(s->history, &first, &next, err);
-
-	if (rc < 0)
-		return rc;
-	if (o->rows.range.to_given && o->rows.range.to >= next)
-		sc_say(SC_NOTICE, "'%s' ends before offset %llu", sc_history_name(s->history),
-		       (unsigned long long)next);
-	else if (s->from >= s->end && first < next && !o->consumer.cursor)
-		sc_say(SC_NOTICE, "'%s' has no rows in that range; %s", sc_history_name(s->history),
-		       sc_plural_range("it holds only row", "it holds", first, next - 1, false,
-				       SC_PLURAL_BUFFER));
-	return 0;
-}
-
 static int run(const void *given, char *const *operands, struct sc_err *err)
 {
 	const struct opts *o = given;
@@ -323,12 +305,10 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 		if (rc < 0 && o->verify && (rc == SC_E_DATA || sc_err_has_cause(err, SC_CAUSE_GAP)))
 			rc = sc_history_select_to_verify(s->history, rows, &s->from, &s->end, err);
 	}
-	for (size_t i = 0; rc == 0 && !o->fill && i < count; i++)
-		rc = say_end(o, &local.replay.sources[i], err);
 	if (rc == 0) /* also of no row there is a hash */
 		rc = o->verify ? verify(o, local.replay.sources, err) : sc_local_run(&local, err);
-	if (rc == 0 && o->fill && !local.replay.printed) /* an empty range may lie in an outage */
-		rc = say_end(o, local.replay.sources, err);
+	if (rc == 0 && !sc_stop_signal())
+		sc_advise_replay(&local.replay, o->consumer.cursor != NULL, true);
 	if (rc >= 0 && o->fill && !sc_stop_signal() && sc_fill_report(local.replay.fill, err) < 0)
 		rc = err->code;
 	if (rc >= 0 && !o->fill && !o->verify && !sc_stop_signal())

@@ -1,8 +1,5 @@
 /* read.c: the read and tail subcommands. */
-#include <unistd.h>
-
-#include "archive/compare/holdings.h"
-#include "base/plural.h"
+#include "history/advice.h"
 #include "history/outages.h"
 #include "pipe/local.h"
 #include "sc-log.h"
@@ -55,39 +52,6 @@ const struct sc_opt tail_options[] = {
 	{ .name = NULL },
 };
 
-/* "earliest" is the log's own first row. */
-static void mention_archive(struct sc_log *log, uint64_t floor)
-{
-	struct sc_archive_record record = { .epoch = 0 };
-	struct sc_ranges only = { .count = 0 };
-
-	if (sc_archive_record_read(log, &record, NULL) == 0 &&
-	    sc_holdings_only_archived(log, &record, floor, &only, NULL) == 0 && only.count)
-		sc_say(SC_NOTICE,
-		       "%s only in the archive, and such rows are omitted; read them too with "
-		       "--archive %s, or with sc-catchup",
-		       SC_NUMBERED_ARE("offset", only.items[0].first,
-				       only.items[only.count - 1].next - 1),
-		       SC_WORD(record.url));
-	sc_ranges_done(&only);
-	sc_archive_record_done(&record);
-}
-
-/* A read that starts at the log's first row omits those that are only archived. */
-static int check_start(const struct read_opts *o, struct sc_log *log, uint64_t from,
-		       struct sc_err *err)
-{
-	const struct sc_range *range = &o->rows.range;
-	struct sc_log_state state;
-	int rc = sc_log_state(log, &state, err);
-
-	if (rc < 0 || range->from || o->rows.last || o->archive || from != state.first_offset)
-		return rc;
-	if (!range->since_given && !o->lines && state.rows_before)
-		mention_archive(log, state.floor);
-	return 0;
-}
-
 /* Completes the forms of tail's -n that depend on the log: 0 and +N. */
 static int place_tail(struct read_opts *o, struct sc_history *history, struct sc_err *err)
 {
@@ -114,25 +78,9 @@ static int position(struct read_opts *o, struct sc_local *local, struct sc_err *
 		rc = place_tail(o, source->history, err);
 	if (rc == 0)
 		rc = sc_local_position(local, err);
-	return rc < 0 ? rc : check_start(o, log, source->from, err);
-}
-
-/* tail filters the last rows, but its user may want the last rows that match. */
-static void mention_reverse(const struct read_opts *o, const struct sc_local *local)
-{
-	const unsigned long long last = (unsigned long long)o->rows.last;
-	const bool is_filtered_tail = o->lines && o->rows.where && !o->follow;
-	struct sc_log_state state;
-
-	if (!is_filtered_tail || local->replay.printed >= last)
-		return;
-	if (sc_log_state(sc_history_log(local->replay.sources->history), &state, NULL) < 0 ||
-	    state.rows_before + state.rows <= last)
-		return;
-	sc_say(SC_NOTICE,
-	       "searched only the last %llu row%s; for the last matches, run: "
-	       "sc-catchup %s --reverse --count %llu --where %s",
-	       last, last == 1 ? "" : "s", SC_WORD(local->path), last, SC_WORD(o->rows.where));
+	if (rc == 0 && !o->archive)
+		sc_advise_archived(log, &o->rows, source->from);
+	return rc;
 }
 
 static int print_rows(struct read_opts o, const char *path, struct sc_err *err)
@@ -166,8 +114,8 @@ static int print_rows(struct read_opts o, const char *path, struct sc_err *err)
 		rc = position(&o, &local, err);
 	if (rc == 0)
 		rc = sc_local_run(&local, err);
-	if (rc == 0 && !sc_stop_signal() && isatty(STDERR_FILENO))
-		mention_reverse(&o, &local);
+	if (rc == 0 && !sc_stop_signal())
+		sc_advise_replay(&local.replay, o.consumer.cursor != NULL, false);
 	if (rc >= 0 && !sc_stop_signal())
 		sc_history_warn_of_outages(&local.replay, o.consumer.cursor != NULL);
 	return sc_local_close(&local, rc, err);

@@ -19,6 +19,7 @@
 #include "base/version.h"
 #include "cli/meter.h"
 #include "cli/opt_internal.h"
+#include "cli/time_range.h"
 #include "cli/time_zone.h"
 #include "cli/usage.h"
 #include "cli/watchdog.h"
@@ -412,6 +413,7 @@ static int report_surprises(const struct frame *f, const char *source, size_t co
 			    char *const *words, struct sc_err *err)
 {
 	const struct sc_opt *table = table_of(f);
+	const char *since = NULL, *until = NULL;
 	struct sc_opt_uses *uses;
 
 	if (!count)
@@ -435,7 +437,12 @@ static int report_surprises(const struct frame *f, const char *source, size_t co
 			       "--%s '%s' is read as UTC, not local time; add a zone, such as UTC "
 			       "or +01:00",
 			       o->name, last);
+		if (strcmp(o->name, "since") == 0)
+			since = last;
+		else if (strcmp(o->name, "until") == 0)
+			until = last;
 	}
+	sc_time_range_explain(since, until);
 	free(uses);
 	return 0;
 }

@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "log/pending.h"
 #include "log/seal/damage.h"
+#include "history/advice.h"
 #include "history/survey.h"
 
 #define PENDING_POLL_MS 10
@@ -262,20 +263,11 @@ static void warn_of_removed(struct sc_history *h, const struct sc_selection *row
 {
 	const bool is_relative = rows->last || (rows->range.since_given && !rows->range.from);
 	const bool may_warn = h->settings && h->settings->warn && !h->warned_of_removed;
-	struct sc_archive_status status;
-	struct sc_err warning;
 
 	if (!is_relative || !may_warn || !may_match_removed(h, rows, from))
 		return;
-	sc_err_set(&warning, SC_E_PARTIAL, "reading",
-		   "rows before offset %llu were removed and may match %s",
-		   (unsigned long long)from, rows->last ? "--last" : "--since");
-	sc_err_on(&warning, h->log ? "log" : "archive", sc_history_name(h));
-	if (h->log && !h->url && sc_archive_status(h->log, &status, NULL) == 0 &&
-	    status.has_archive)
-		sc_err_next(&warning, "use --archive to include archived rows");
 	h->warned_of_removed = true;
-	h->settings->warn(&warning);
+	sc_advise_removed(h, rows, from);
 }
 
 int sc_history_select(struct sc_history *h, const struct sc_selection *selection, bool follow,

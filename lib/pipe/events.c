@@ -222,12 +222,22 @@ void sc_events_cursor(struct sc_events *e, bool restored, const char *uri, const
 	    restored ? "from" : "to", uri);
 }
 
-void sc_events_warning(struct sc_events *e, const char *text)
+static void warn(struct sc_events *e, enum sc_level level, const char *text)
 {
 	begin(e, "warning");
 	sc_jsonw_str(&e->w, "text", text);
 	end(e);
-	SAY(e, SC_WARNING, "%s", text);
+	SAY(e, level, "%s", text);
+}
+
+void sc_events_warning(struct sc_events *e, const char *text)
+{
+	warn(e, SC_WARNING, text);
+}
+
+void sc_events_incomplete(struct sc_events *e, const char *text)
+{
+	warn(e, SC_LOSS, text);
 }
 
 void sc_events_loss(struct sc_events *e, const char *event, const char *fields, const char *text)

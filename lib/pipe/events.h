@@ -56,6 +56,8 @@ void sc_events_in_doubt(struct sc_events *events, uint64_t first, uint64_t last)
 /* The cursor was RESTORED from its backup at URI, or was uploaded again after an outage. */
 void sc_events_cursor(struct sc_events *events, bool restored, const char *uri, const char *offset);
 void sc_events_warning(struct sc_events *events, const char *text);
+/* The same event for rows that may be missing, which --quiet does not hide. */
+void sc_events_incomplete(struct sc_events *events, const char *text);
 /* Any other EVENT. FIELDS is a member list (base/jsonw.h); TEXT, unless NULL, is logged as a loss. */
 void sc_events_loss(struct sc_events *events, const char *event, const char *fields, const char *text);
 

@@ -14,6 +14,7 @@
 #include "cli/meter.h"
 #include "cli/opt.h"
 #include "cli/stop.h"
+#include "history/advice.h"
 #include "history/reverse.h"
 #include "json/jq/condition.h"
 #include "log/directory.h"
@@ -122,6 +123,7 @@ static int open_delivery(struct sc_local *l, struct sc_err *err)
 static int resume(struct sc_local *l, uint64_t next, struct sc_selection *rows, struct sc_err *err)
 {
 	struct sc_cursor *cursor = cursor_of(l);
+	char text[SC_ADVICE_TEXT];
 	uint64_t saved = 0;
 	int rc;
 
@@ -141,7 +143,7 @@ static int resume(struct sc_local *l, uint64_t next, struct sc_selection *rows, 
 		return 0;
 	}
 	if (rows->last || rows->range.since_given)
-		sc_say(SC_WARNING, "the cursor overrides --%s", rows->last ? "last" : "since");
+		sc_say(SC_WARNING, "%s", sc_advice_overridden(rows, saved + 1, text));
 	rows->last = 0;
 	rows->range.since_given = false;
 	rows->range.from_given = true;
@@ -387,16 +389,11 @@ int sc_local_run(struct sc_local *l, struct sc_err *err)
 int sc_local_close(struct sc_local *l, int rc, struct sc_err *err)
 {
 	struct sc_history *history = l->replay.count ? l->replay.sources->history : NULL;
-	uint64_t saved, first, next;
+	uint64_t saved;
 
 	if (rc == SC_E_REFUSED && err->cause == SC_CAUSE_NONE && history && cursor_of(l) &&
-	    sc_cursor_value(cursor_of(l), &saved) &&
-	    sc_history_bounds(history, &first, &next, NULL) == 0 && saved + 1 < first)
-		sc_err_next(err,
-			    "read %s from an archive, or skip %s by writing %" PRIu64
-			    " to cursor file '%s'",
-			    SC_NUMBERED("offset", saved + 1, first - 1),
-			    saved + 1 == first - 1 ? "it" : "them", first - 1, l->options->cursor);
+	    sc_cursor_value(cursor_of(l), &saved))
+		sc_advise_cursor(history, l->options->cursor, saved, err);
 	if (l->run.started_us)
 		end_run(l, rc, err);
 	else if (l->options && l->options->name && sc_delivery_start_failed(rc) &&

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "archive/archive_url.h"
+#include "history/advice.h"
 #include "log/directory.h"
 #include "sql/narrow.h"
 #include "sql/token.h"
@@ -56,6 +57,12 @@ static int select_range(struct sc_sql_view *view, struct sc_err *err)
 			rc = sc_history_select(view->history, rows, false, &view->from, &view->end,
 					       err);
 	} while (rc == 0 && rows->last && view->end > next && ++attempts < ATTEMPTS);
+	if (rc == 0) {
+		const struct sc_reading reading = sc_advice_reading(view->history, rows, view->from,
+								    view->end);
+
+		sc_advise_result(&reading);
+	}
 	return rc;
 }
 

@@ -32,8 +32,8 @@ by_sub() { sc-sub "$url/t" --from 1 --until-end --payload --where "$1"; }
 	serve server t
 	for reader in by_log by_catchup by_sub; do
 		run -0 --separate-stderr "$reader" '.price > 100'
-		[[ ${#lines[@]} -eq 2 && $(grep -cF "'(.price | tonumber) > 100'" <<<"$stderr") -eq 1 ]]
-		run -0 --separate-stderr "$reader" '(.price | tonumber) > 100'
+		[[ ${#lines[@]} -eq 2 && $(grep -cF "'(.price | tonumber?) > 100'" <<<"$stderr") -eq 1 ]]
+		run -0 --separate-stderr "$reader" '(.price | tonumber?) > 100'
 		[[ $output == '{"price":"101"}' && $stderr != *tonumber* ]]
 	done
 	run -0 --separate-stderr by_log '.price == 99'
@@ -58,4 +58,19 @@ by_sub() { sc-sub "$url/t" --from 1 --until-end --payload --where "$1"; }
 	sc-seal -q t --force
 	run -0 --separate-stderr by_catchup '.p < 100'
 	[[ -z $output && $stderr == *tonumber* ]]
+}
+
+@test "a row that matches only by the order of types warns, and the advice skips it" {
+	local filter
+
+	add '{"p":99,"d":"2026"}' '{"ping":1}' '{"p":99,"d":"2026","v":[1],"w":"n/a","b":true}'
+	sc-seal -q t --force
+	for filter in '.p <= 100' '100 > .p' 'select(.x.y < 0)' '.v > 5' '.w > 5' '.b < 5' '.d < "2027"'; do
+		run -0 --separate-stderr by_catchup "$filter"
+		[[ $(grep -c 'missing or mistyped' <<<"$stderr") -eq 1 ]]
+	done
+	for filter in '(.p | tonumber?) < 100' '(.d | strings) < "2027"' '.p < 100 and .p != null' '.p > 0.5'; do
+		run -0 --separate-stderr by_catchup "$filter"
+		[[ ${#lines[@]} -eq 2 && -z $stderr ]]
+	done
 }

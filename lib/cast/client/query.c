@@ -1,8 +1,9 @@
 /* cast/client/query.c: see cast/client/query.h. */
 #include "cast/client/query.h"
 
-#include <stdio.h>
 #include <string.h>
+
+#include "history/advice.h"
 
 /* A row that arrived before --until is visible after the longest --commit-interval and a sync. */
 #define UNTIL_GRACE_MS 6000
@@ -30,17 +31,16 @@ bool sc_query_needs_times(const struct sc_query *q)
 void sc_query_init(struct sc_query *q, const struct sc_selection *options,
 		   struct sc_session *session, struct sc_events *events, bool resumes)
 {
-	char text[160];
+	char text[SC_ADVICE_TEXT];
 
-	*q = (struct sc_query){ .o = *options, .session = session, .events = events };
+	*q = (struct sc_query){
+		.o = *options, .session = session, .events = events, .resumes = resumes
+	};
 	q->unresolved = options->last || options->range.since_given;
 	if (!q->unresolved || !resumes)
 		return;
 	q->unresolved = false;
-	snprintf(text, sizeof(text),
-		 "resuming at offset %llu; %s applies only while the cursor file does not exist",
-		 (unsigned long long)sc_session_resume(session), start_option(q));
-	sc_events_warning(events, text);
+	sc_events_warning(events, sc_advice_overridden(options, sc_session_resume(session), text));
 }
 
 int sc_query_append(const struct sc_query *q, struct sc_bytes *target)
@@ -148,19 +148,13 @@ int sc_query_closed(struct sc_query *q, int code, struct sc_span reason, struct 
 void sc_query_resolve(struct sc_query *q, const struct sc_feed_info *archive)
 {
 	uint64_t from = sc_session_resume(q->session);
-	char text[200];
+	char text[SC_ADVICE_TEXT];
 
 	if (archive)
 		q->older = !sc_feed_seek_result(archive, &q->start);
-	if (q->older && from < q->start) {
-		snprintf(text, sizeof(text),
-			 "rows before offset %llu were removed and may match %s%s",
-			 (unsigned long long)q->start, start_option(q),
-			 archive ? ""
-				 : "; use --catch-up to include archived rows (with --archive if "
-				   "the server advertises none)");
-		sc_events_warning(q->events, text);
-	}
+	if (q->older && from < q->start)
+		sc_events_incomplete(q->events, sc_advice_removed_from_server(
+							&q->o, q->start, archive != NULL, text));
 	sc_session_start_at(q->session, from > q->start ? from : q->start);
 	q->unresolved = false;
 }
@@ -172,4 +166,20 @@ int sc_query_row(struct sc_query *q, const struct sc_data *row, struct sc_err *e
 	if (q->early && row->ts_us >= q->o.range.since_us)
 		q->early = false;
 	return !q->early;
+}
+
+void sc_query_explain(const struct sc_query *q, uint64_t printed)
+{
+	const struct sc_range *range = &q->o.range;
+	const uint64_t received = sc_session_rows(q->session);
+	const bool has_range = range->from || range->since_given || range->until_given;
+	const struct sc_reading reading = {
+		.rows = &q->o,
+		.printed = printed,
+		.omits_earlier = q->start > 1 && !q->older,
+		.omits_later = received < (uint64_t)q->o.last && sc_session_finished(q->session),
+		.is_empty = has_range && !received && !q->resumes,
+	};
+
+	sc_advise_result(&reading);
 }

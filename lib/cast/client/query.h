@@ -21,6 +21,7 @@ struct sc_query {
 	struct sc_selection o;
 	struct sc_session *session;
 	struct sc_events *events;
+	bool resumes;             /* a cursor gave the start */
 	bool unresolved;          /* the start is not an offset yet */
 	uint64_t start;           /* the result of the lookup */
 	bool older;               /* rows before `start` may match; `seek` finds them in an archive */
@@ -48,5 +49,7 @@ void sc_query_resolve(struct sc_query *query, const struct sc_feed_info *archive
 int sc_query_row(struct sc_query *query, const struct sc_data *row, struct sc_err *err);
 /* Whether an option needs the time of each row. A future --since does only after its lookup. */
 bool sc_query_needs_times(const struct sc_query *query);
+/* After a complete run that PRINTED so many rows: the hints of history/advice.h. */
+void sc_query_explain(const struct sc_query *query, uint64_t printed);
 
 #endif

@@ -1,6 +1,8 @@
 /* cast/client/start.c: see cast/client/start.h. */
 #include "cast/client/start.h"
 
+#include "history/advice.h"
+
 int sc_start_check_cursor(const struct sc_start *s, const struct sc_greeting *g, struct sc_err *err)
 {
 	struct sc_cursor *cursor = s->cursor;
@@ -39,11 +41,7 @@ void sc_start_explain(const struct sc_start *s, const struct sc_greeting *g)
 			"it and add --start earliest");
 	if (is_earliest && !o->rounds && g->has_replay && g->replay_first > 1 &&
 	    g->sc_archive.len && !g->sc_last)
-		s->o->events.say(
-			SC_NOTICE, NULL,
-			"the server's rows begin at offset %llu; to read earlier ones from "
-			"the archive, add --catch-up",
-			(unsigned long long)g->replay_first);
+		sc_advise_archived_by_server(g->replay_first);
 }
 
 int sc_start_advise(const struct sc_start *s, const struct sc_client_ended *ended,

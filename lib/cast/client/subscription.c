@@ -756,6 +756,7 @@ static int check_complete(struct subscription *s, struct sc_err *err)
 			"the connection was interrupted, and the stream has no log to resume from");
 		sc_err_next(&why, "serve it from a log");
 	} else {
+		sc_query_explain(&s->query, sc_delivery_lines(s->delivery));
 		return 0;
 	}
 	sc_pipe_note(&s->pipe, &why);

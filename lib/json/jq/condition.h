@@ -8,7 +8,10 @@
 void sc_jq_check_condition(const char *program, void (*warn)(const struct sc_err *warning));
 
 struct sc_jq;
-/* Makes JQ, which may be NULL, warn once when its fast path compares a quoted number with a number. */
+/*
+ * Makes JQ, which may be NULL, warn once when its fast path compares a quoted number with a number, or
+ * has a true result after a comparison that held only by the order of types, as null < 100 does.
+ */
 void sc_jq_watch_comparisons(struct sc_jq *jq, void (*warn)(const struct sc_err *warning));
 
 #endif

@@ -132,6 +132,8 @@ struct sc_fast {
 	bool raised;     /* the run ended with a jq error that "?" suppresses */
 	bool forked;     /* a call had several results, or may have more after an error */
 	bool misled;     /* a comparison was sc_fast_misleads; only the caller clears this */
+	bool mixed;      /* in this run, a comparison held only by the order of types */
+	bool selected_mixed; /* and the run had a true result */
 	bool deferred;   /* sc_fast_test was unsure where sc_fast_run may not be */
 	bool may_call;
 	struct sc_fast_calls *calls; /* owned; NULL if the program has none, or cannot run them */

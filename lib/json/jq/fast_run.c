@@ -245,6 +245,17 @@ static bool eval_branches(struct sc_fast *f, const struct sc_fast_node *n, uint3
 	return drop_operands(f, base, end);
 }
 
+/* Whether ORDERS ranks a number against another type, or a string against null. A and B differ. */
+static bool ranks_types(enum sc_json_kind a, enum sc_json_kind b, unsigned orders)
+{
+	if (!(orders & SC_FAST_LESS) == !(orders & SC_FAST_GREATER))
+		return false;
+	if (sc_fast_is_number(a) != sc_fast_is_number(b))
+		return true;
+	return (a == SC_JSON_NULL && b == SC_JSON_STRING) ||
+	       (a == SC_JSON_STRING && b == SC_JSON_NULL);
+}
+
 /* Applies the operator ORDERS. */
 static inline bool compare(struct sc_fast *f, const struct sc_fast_value *a,
 			   const struct sc_fast_value *b, unsigned orders, bool *ret_holds)
@@ -261,6 +272,8 @@ static inline bool compare(struct sc_fast *f, const struct sc_fast_value *a,
 		f->misled = sc_fast_misleads(a, b, orders);
 	order = sc_fast_compare(a, b);
 	*ret_holds = order & orders;
+	if (a->kind != b->kind && *ret_holds)
+		f->mixed |= ranks_types(a->kind, b->kind, orders);
 	return order && sc_fast_spend(f, a->text.len + b->text.len);
 }
 
@@ -429,6 +442,7 @@ static void reset(struct sc_fast *f, struct sc_span text)
 {
 	f->top = f->scratch_len = 0;
 	f->raised = f->forked = f->deferred = f->may_call = false;
+	f->mixed = f->selected_mixed = false;
 	f->budget = STEPS_MIN + STEPS_PER_BYTE * (int64_t)text.len;
 	if (f->budget > STEPS_MAX)
 		f->budget = STEPS_MAX;
@@ -455,6 +469,7 @@ enum sc_jq_verdict sc_fast_test(struct sc_fast *f, const struct sc_fast_program 
 			return SC_JQ_UNDECIDED;
 		keep |= sc_fast_is_true(v->kind);
 	}
+	f->selected_mixed = f->mixed && keep;
 	return keep ? SC_JQ_MATCH : SC_JQ_MISMATCH;
 }
 
@@ -475,6 +490,7 @@ bool sc_fast_run(struct sc_fast *f, const struct sc_fast_node *root, struct sc_s
 			return false;
 		run->list[i] = (struct sc_jq_result){ at, run->results.len - at,
 						      sort_of(v, f->values) };
+		f->selected_mixed |= f->mixed && sc_fast_is_true(v->kind);
 	}
 	run->list_count = f->top;
 	return true;

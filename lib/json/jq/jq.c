@@ -463,12 +463,20 @@ static void warn_if_misled(struct sc_jq *jq)
 {
 	struct sc_err warning;
 
-	if (!owes_warning(jq, jq->fast.misled))
+	if (!owes_warning(jq, jq->fast.misled || jq->fast.selected_mixed))
 		return;
 	jq->warned = true;
-	sc_err_set(&warning, SC_E_DATA, "the filter compares a quoted number with a number",
-		   "in jq, every string is greater than every number");
-	sc_err_next(&warning, "convert the string, as in '(.price | tonumber) > 100'");
+	if (jq->fast.misled) {
+		sc_err_set(&warning, SC_E_DATA, "the filter compares a quoted number with a number",
+			   "in jq, every string is greater than every number");
+		sc_err_next(&warning, "convert the string, as in '(.price | tonumber?) > 100'");
+	} else {
+		sc_err_set(&warning, SC_E_DATA, "the filter matches a missing or mistyped value",
+			   "in jq, null is less than every value, and strings, arrays and objects "
+			   "are greater than every number");
+		sc_err_next(&warning, "skip such rows, as in '(.price | tonumber?) < 100' or "
+				      "'(.date | strings) < \"2027\"'");
+	}
 	jq->warn(&warning);
 }
 
@@ -608,7 +616,7 @@ enum sc_jq_verdict sc_jq_test(struct sc_jq_tester *tester, struct sc_span text)
 
 	if (jq->use_fast_path)
 		verdict = sc_fast_test(&tester->fast, &jq->program, text);
-	if (owes_warning(jq, tester->fast.misled)) {
+	if (owes_warning(jq, tester->fast.misled || tester->fast.selected_mixed)) {
 		tester->fast.misled = false;
 		return SC_JQ_UNDECIDED;
 	}

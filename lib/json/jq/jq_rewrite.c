@@ -326,7 +326,7 @@ void sc_jq_check_condition(const char *program, void (*warn)(const struct sc_err
 	}
 	if (rc < 0 || !assigns)
 		return;
-	sc_err_set(&warning, SC_E_CONFIG, "--where has an assignment",
+	sc_err_set(&warning, SC_E_CONFIG, "the condition has an assignment",
 		   "'=' sets a field, which counts as true for every row");
 	sc_err_next(&warning, "to compare, write '=='");
 	warn(&warning);

@@ -1,0 +1,205 @@
+/* history/advice.c: see history/advice.h. */
+#include "history/advice.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "archive/compare/holdings.h"
+#include "base/clock.h"
+#include "base/plural.h"
+#include "cli/say.h"
+#include "history/history_internal.h"
+#include "history/source.h"
+
+#define REMOVED "rows before offset %" PRIu64 " were removed and may match %s"
+
+static const char *start_option(const struct sc_selection *rows)
+{
+	return rows->last ? "--last" : "--since";
+}
+
+struct sc_reading sc_advice_reading(struct sc_history *h, const struct sc_selection *rows,
+				    uint64_t from, uint64_t end)
+{
+	struct sc_reading r = { .rows = rows,
+				.operand = sc_history_name(h),
+				.printed = SC_ADVICE_UNCOUNTED };
+	struct sc_err ignored;
+
+	if (sc_history_bounds(h, &r.first, &r.next, &ignored) < 0)
+		return r;
+	r.omits_earlier = from > r.first || (from > 1 && h->url && !h->warned_of_removed);
+	r.omits_later = end < r.next;
+	r.is_empty = from >= end && r.first < r.next;
+	return r;
+}
+
+/* Prints PROBLEM with the command that counts rows after they are selected, instead of before. */
+static void offer_reverse(const struct sc_reading *r, const char *problem)
+{
+	const struct sc_selection *rows = r->rows;
+	char to[32] = "", until[SC_TIME_TEXT] = "";
+
+	if (rows->range.to_given)
+		snprintf(to, sizeof(to), " --to %" PRIu64, rows->range.to);
+	if (rows->range.until_given)
+		sc_time_text(rows->range.until_us, until);
+	sc_say(SC_NOTICE, "%s, %srun: sc-catchup %s --reverse --count %" PRId64 "%s%s%s%s%s",
+	       problem, r->operand ? "" : "with the stream's log or archive as LOG, ",
+	       r->operand ? SC_WORD(r->operand) : "LOG", rows->last, to,
+	       until[0] ? " --until " : "", until, rows->where ? " --where " : "",
+	       rows->where ? SC_WORD(rows->where) : "");
+}
+
+static bool lacks_matches(const struct sc_reading *r)
+{
+	const struct sc_selection *rows = r->rows;
+
+	if (!rows->where || rows->unique || rows->latest)
+		return false;
+	return r->printed < (uint64_t)rows->last &&
+	       (!rows->count || r->printed < (uint64_t)rows->count);
+}
+
+static bool explain_last(const struct sc_reading *r)
+{
+	const struct sc_selection *rows = r->rows;
+	char problem[SC_ADVICE_TEXT];
+
+	if (!rows->last || !r->omits_earlier)
+		return false;
+	if (r->omits_later && (rows->range.to_given || rows->range.until_given))
+		snprintf(problem, sizeof(problem),
+			 "--last counts from the end of the log, not from %s; for the last rows up "
+			 "to there",
+			 rows->range.to_given ? "--to" : "--until");
+	else if (lacks_matches(r) && isatty(STDERR_FILENO))
+		snprintf(problem, sizeof(problem),
+			 "searched only the last %" PRId64 " row%s; for the last matches",
+			 rows->last, rows->last == 1 ? "" : "s");
+	else
+		return false;
+	offer_reverse(r, problem);
+	return true;
+}
+
+void sc_advise_result(const struct sc_reading *r)
+{
+	const struct sc_range *range = &r->rows->range;
+
+	if (!(r->reports_range || isatty(STDERR_FILENO)) || explain_last(r))
+		return;
+	if (r->next && range->to_given && range->to >= r->next)
+		sc_say(SC_NOTICE, "'%s' ends before offset %" PRIu64, r->operand, r->next);
+	else if (r->is_empty && !r->operand)
+		sc_say(SC_NOTICE, "the stream has no rows in that range");
+	else if (r->is_empty)
+		sc_say(SC_NOTICE, "'%s' has no rows in that range; %s", r->operand,
+		       sc_plural_range("it holds only row", "it holds", r->first, r->next - 1,
+				       false, SC_PLURAL_BUFFER));
+}
+
+void sc_advise_replay(const struct sc_replay *replay, bool has_cursor, bool reports_range)
+{
+	if (replay->fill && replay->printed) /* an empty range may lie in an outage */
+		return;
+	for (size_t i = 0; i < replay->count; i++) {
+		const struct sc_source *s = &replay->sources[i];
+		struct sc_reading r = sc_advice_reading(s->history, replay->rows, s->from, s->end);
+
+		r.printed = replay->printed;
+		r.is_empty &= !has_cursor;
+		r.reports_range = reports_range;
+		sc_advise_result(&r);
+	}
+}
+
+const char *sc_advice_overridden(const struct sc_selection *rows, uint64_t next,
+				 char text[SC_ADVICE_TEXT])
+{
+	snprintf(text, SC_ADVICE_TEXT,
+		 "the cursor overrides %s: resuming at offset %" PRIu64
+		 "; %s applies only while the cursor file does not exist",
+		 start_option(rows), next, start_option(rows));
+	return text;
+}
+
+/* Whether the log records an archive that H does not read. RECORD must be released in any case. */
+static bool has_unread_archive(struct sc_history *h, struct sc_archive_record *record)
+{
+	return h->log && !h->url && sc_archive_record_read(h->log, record, NULL) == 0 &&
+	       record->url[0];
+}
+
+void sc_advise_removed(struct sc_history *h, const struct sc_selection *rows, uint64_t from)
+{
+	struct sc_archive_record record = { .epoch = 0 };
+	struct sc_err warning;
+
+	sc_err_set(&warning, SC_E_PARTIAL, "reading", REMOVED, from, start_option(rows));
+	sc_err_on(&warning, h->log ? "log" : "archive", sc_history_name(h));
+	if (has_unread_archive(h, &record))
+		sc_err_next(&warning, "use --archive %s to include archived rows",
+			    SC_WORD(record.url));
+	sc_archive_record_done(&record);
+	sc_say_loss(&warning);
+}
+
+const char *sc_advice_removed_from_server(const struct sc_selection *rows, uint64_t from,
+					  bool read_archive, char text[SC_ADVICE_TEXT])
+{
+	snprintf(text, SC_ADVICE_TEXT, REMOVED "%s", from, start_option(rows),
+		 read_archive ? ""
+			      : "; use --catch-up to include archived rows (with --archive if the "
+				"server advertises none)");
+	return text;
+}
+
+void sc_advise_archived(struct sc_log *log, const struct sc_selection *rows, uint64_t from)
+{
+	struct sc_archive_record record = { .epoch = 0 };
+	struct sc_ranges only = { .count = 0 };
+	struct sc_log_state state;
+
+	if (rows->range.from || rows->range.since_given || rows->last)
+		return;
+	if (sc_log_state(log, &state, NULL) < 0 || from != state.first_offset || !state.rows_before)
+		return;
+	if (sc_archive_record_read(log, &record, NULL) == 0 &&
+	    sc_holdings_only_archived(log, &record, state.floor, &only, NULL) == 0 && only.count)
+		sc_say(SC_NOTICE,
+		       "%s only in the archive, and such rows are omitted; read them too with "
+		       "--archive %s, or with sc-catchup",
+		       SC_NUMBERED_ARE("offset", only.items[0].first,
+				       only.items[only.count - 1].next - 1),
+		       SC_WORD(record.url));
+	sc_ranges_done(&only);
+	sc_archive_record_done(&record);
+}
+
+void sc_advise_archived_by_server(uint64_t first)
+{
+	sc_say(SC_NOTICE,
+	       "the server's rows begin at offset %" PRIu64
+	       "; to read earlier ones from the archive, add --catch-up",
+	       first);
+}
+
+void sc_advise_cursor(struct sc_history *h, const char *cursor, uint64_t saved, struct sc_err *err)
+{
+	struct sc_archive_record record = { .epoch = 0 };
+	uint64_t first, next;
+	bool is_archived;
+
+	if (sc_history_bounds(h, &first, &next, NULL) < 0 || saved + 1 >= first)
+		return;
+	is_archived = has_unread_archive(h, &record);
+	sc_err_next(err,
+		    "use --archive %s to read %s from an archive, or skip %s by writing %" PRIu64
+		    " to cursor file '%s'",
+		    is_archived ? SC_WORD(record.url) : "DIR|URL",
+		    SC_NUMBERED("offset", saved + 1, first - 1),
+		    saved + 1 == first - 1 ? "it" : "them", first - 1, cursor);
+	sc_archive_record_done(&record);
+}

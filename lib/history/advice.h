@@ -1,0 +1,58 @@
+/*
+ * history/advice.h: what every reader reports when its rows may not be those that the user meant.
+ *
+ * Owns      nothing.
+ * Errors    none: advice that cannot be determined is omitted.
+ * Safety    the history's thread.
+ * Source    man/sc.7; tests/cli/reader-advice.bats has the table of situations.
+ *
+ * A report of missing rows survives --quiet. A hint that a correct cron job could cause needs a
+ * terminal. Mistakes within one value are found where it is parsed, for all programs:
+ * json/jq/condition.h and cli/time_range.h.
+ */
+#ifndef SC_HISTORY_ADVICE_H
+#define SC_HISTORY_ADVICE_H
+
+#include "history/replay.h"
+
+#define SC_ADVICE_TEXT 256
+#define SC_ADVICE_UNCOUNTED UINT64_MAX
+
+/* What a reader found for its selection. */
+struct sc_reading {
+	const struct sc_selection *rows;
+	const char *operand;  /* a log or an archive; NULL for a server's stream */
+	uint64_t first, next; /* the source's offsets; 0 if unknown */
+	uint64_t printed;     /* rows, or SC_ADVICE_UNCOUNTED */
+	bool omits_earlier;   /* the source has rows before the range */
+	bool omits_later;     /* and after it */
+	bool is_empty;        /* the range has no row, and no cursor chose it */
+	bool reports_range;   /* an empty or short range is reported without a terminal too */
+};
+
+/* Describes the range [FROM, END) of HISTORY. */
+struct sc_reading sc_advice_reading(struct sc_history *history,
+				    const struct sc_selection *rows, uint64_t from, uint64_t end);
+/* Explains, in at most one notice, why READING has fewer rows than the user may expect. */
+void sc_advise_result(const struct sc_reading *reading);
+/* The same for each source of a finished REPLAY. */
+void sc_advise_replay(const struct sc_replay *replay, bool has_cursor, bool reports_range);
+
+/* A cursor resumes at NEXT, although ROWS has --since or --last. Returns TEXT. */
+const char *sc_advice_overridden(const struct sc_selection *rows, uint64_t next, char text[SC_ADVICE_TEXT]);
+
+/* ROWS reaches back into removed rows, before FROM. */
+void sc_advise_removed(struct sc_history *history, const struct sc_selection *rows, uint64_t from);
+/* The same for a subscriber, which also reports it as an event. Returns TEXT. */
+const char *sc_advice_removed_from_server(const struct sc_selection *rows, uint64_t from, bool read_archive,
+					  char text[SC_ADVICE_TEXT]);
+
+/* Reports if ROWS has no start, and begins at FROM only because LOG's archive is not read. */
+void sc_advise_archived(struct sc_log *log, const struct sc_selection *rows, uint64_t from);
+/* The same for a server whose rows begin at FIRST. */
+void sc_advise_archived_by_server(uint64_t first);
+
+/* Adds the remedies to the refusal ERR, if the rows after SAVED in file CURSOR were removed. */
+void sc_advise_cursor(struct sc_history *history, const char *cursor, uint64_t saved, struct sc_err *err);
+
+#endif

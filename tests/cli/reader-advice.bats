@@ -1,0 +1,128 @@
+#!/usr/bin/env bats
+# One table of situations. Every reader meets each of them with and without -q and a terminal, and must print the same
+# rows and the same advice. The other cases follow that advice.
+# shellcheck disable=SC2154 # common.bash sets url, and bats sets stderr
+
+load ../lib/common
+
+# Every log has one row a day from 2020-01-01 on. The first two rows of "aged" are only in its archive.
+setup() {
+	sc_setup
+	export TERM=dumb TZ=UTC
+	mkdir A
+	add prices 1 '{"p":101}' '{"ping":1}' '{"p":99}' '{"p":98,"q":"5"}'
+	add aged 1 1 2
+	sc-seal -q aged --force
+	add aged 3 3
+	sc-seal -q aged --force --archive A --keep-rows 1
+	serve server prices aged
+}
+
+teardown() { sc_teardown; }
+
+add() { # LOG DAY MESSAGE...
+	local day=$2 message
+
+	for message in "${@:3}"; do
+		echo "[null,\"2020-01-0$((day++))\",$message]"
+	done | sc-log append -q --create --mirror "$1"
+}
+
+# Each line is: readers; log; options; status and offsets; when the message appears; a pattern for it.
+# "ranged" is all but tail, which has no such options. "loud" is without -q, and "terminal" is loud at a terminal.
+# "range" is loud for sc-catchup, and terminal for the others.
+situations() {
+	cat <<-'END'
+		all;prices;--last 2;0 3 4;never;
+		all;aged;--last 1;0 3;never;
+		all;aged;--last 2;0 3;always;before offset 3 were removed and may match --last
+		ranged;aged;--since 2020-01-02;0 3;always;before offset 3 were removed and may match --since
+		all;prices;--last 4 -w '.p < 100';0 2 3 4;always;missing or mistyped*tonumber[?]
+		all;prices;--last 4 -w '(.p | tonumber?) < 100';0 3 4;never;
+		all;prices;--last 4 -w '.q > 100';0 4;always;quoted number*tonumber[?]
+		all;prices;--last 1 -w '.p = 1';0 4;loud;has an assignment
+		all;prices;--last 1 -w '.p == 101';0;terminal;searched only the last 1 row*--reverse --count 1 --where
+		ranged;prices;--last 2 --to 2;0;range;--last counts from the end*--reverse --count 2 --to 2
+		ranged;prices;--last 2 --until 2020-01-04;0 3;range;--last counts from the end*--count 2 --until 2020-01-04
+		ranged;prices;--last 2 --to 4;0 3 4;never;
+		ranged;prices;--since '2020-01-03 14:30' --until 14:35;0 4;terminal;means today*2020-01-03T14:30:00Z to *T14:35:00Z
+		ranged;prices;--since 2020-01-04 --until 5m;0 4;terminal;counts from now
+		ranged;prices;--since 2020-01-04 --until today;0 4;never;
+		ranged;prices;--since 2020-01-04 --until now;0 4;never;
+		ranged;prices;--since 2021-01-01;0;range;no rows in that range
+		ranged;prices;--cursor c --last 1;0 2 3 4;loud;the cursor overrides --last: resuming at offset 2
+		ranged;aged;--cursor c;79;always;@(--archive file://*/A/aged|--catch-up)
+		read sub;aged;--from earliest;0 3;loud;@(--archive file://*/A/aged|--catch-up)
+		tail;aged;-n +1;0 3;loud;--archive file://*/A/aged
+	END
+}
+
+# check_situation COMMAND RESULT WHEN PATTERN MODE. Standard error is a terminal in the modes that say so.
+check_situation() {
+	local command="$1 >rows" status=0 result messages
+
+	[[ $5 != quiet* ]] || command+=' -q'
+	echo 1 >c
+	if [[ $5 == *terminal ]]; then
+		SHELL=/bin/sh script -qec "$command" /dev/null </dev/null >said || status=$?
+	else
+		eval "$command" </dev/null 2>said || status=$?
+	fi
+	result=$status
+	while IFS='[,' read -r _ offset _; do result+=" $offset"; done <rows
+	mapfile -t messages < <(grep -v 'notice: connected' said)
+	case $3:$5 in
+	always:* | loud:loud* | terminal:loud-terminal) [[ $result == "$2" && ${#messages[@]} -eq 1 && ${messages[0]} == *$4* ]] ;;
+	*) [[ $result == "$2" && ${#messages[@]} -eq 0 ]] ;;
+	esac || echo "$command ($5): result '$result', messages: ${messages[*]}"
+}
+
+# check_reader NAME COMMAND: the log's name is appended to COMMAND.
+check_reader() {
+	local readers log options result when pattern mode
+
+	situations | while IFS=';' read -r readers log options result when pattern; do
+		[[ $readers == all || ${readers/ranged/read catchup sub} == *$1* ]] || continue
+		trap - DEBUG # bats' tracing would cost more than the readers
+		[[ $1 != catchup ]] || when=${when/range/loud}
+		rm -f c c.*
+		for mode in loud quiet loud-terminal quiet-terminal; do
+			check_situation "$2$log $options" "$result" "${when/range/terminal}" "$pattern" "$mode"
+		done
+	done >failures
+	cat failures
+	[[ ! -s failures ]]
+}
+
+@test "the table holds for sc-log read" { check_reader read 'sc-log read '; }
+@test "the table holds for sc-log tail" { check_reader tail 'sc-log tail '; }
+@test "the table holds for sc-catchup" { check_reader catchup 'sc-catchup --archive none '; }
+@test "the table holds for sc-sub" { check_reader sub "sc-sub --until-end $url/"; }
+
+@test "the advised --reverse prints the last rows before the end" {
+	for end in --to=3 --until=2020-01-04; do
+		run -0 --separate-stderr sc-catchup prices --last 2 "$end" --where '.p > 0'
+		[[ "$(eval "${stderr#*run: }")" == $'[3,{"p":99}]\n[1,{"p":101}]' ]]
+	done
+}
+
+@test "the advised archive has the removed rows" {
+	for start in --last=2 --since=2020-01-02 --cursor=c; do
+		echo 1 >c
+		run --separate-stderr sc-log read aged "$start"
+		[[ $stderr =~ use\ (--archive .*)\ to\ (read|include) ]]
+		[[ "$(eval "sc-log read aged $start ${BASH_REMATCH[1]}" 2>&1)" == $'[2,2]\n[3,3]' ]]
+		echo 1 >c
+		[[ "$(sc-sub -q "$url/aged" "$start" --until-end --catch-up --archive A 2>&1)" == $'[2,2]\n[3,3]' ]]
+	done
+}
+
+@test "sc-sql's ranges get the same advice" {
+	[[ -f ${SC_DUCKDB:-} ]] || skip "needs DuckDB"
+	run -0 sc-sql -q aged --archive none --since 2020-01-02 'FROM log'
+	[[ $output == *'were removed and may match --since'* ]]
+	run -0 script -qec "sc-sql prices --last 2 --to 2 'FROM log'" /dev/null </dev/null
+	[[ $output == *'--last counts from the end'* ]]
+	run -0 script -qec "sc-sql prices --since 'yesterday 14:30' --until 14:35 'FROM log'" /dev/null </dev/null
+	[[ $output == *'means today'*'no rows in that range'* ]]
+}
