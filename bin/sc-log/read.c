@@ -53,12 +53,13 @@ const struct sc_opt tail_options[] = {
 };
 
 /* Completes the forms of tail's -n that depend on the log: 0 and +N. */
-static int place_tail(struct read_opts *o, struct sc_history *history, struct sc_err *err)
+static int place_tail(struct read_opts *o, struct sc_replay *replay, struct sc_err *err)
 {
 	struct sc_range *range = &o->rows.range;
 	uint64_t first, next;
-	int rc = sc_history_bounds(history, &first, &next, err);
+	int rc = sc_history_bounds(replay->sources->history, &first, &next, err);
 
+	replay->from_end = !range->from_given;
 	if (rc == 0 && (!range->from_given || (range->from > next && !o->follow)))
 		range->from = next;
 	return rc;
@@ -67,23 +68,20 @@ static int place_tail(struct read_opts *o, struct sc_history *history, struct sc
 /* The follower is opened before the range is taken: no commit falls between. */
 static int position(struct read_opts *o, struct sc_local *local, struct sc_err *err)
 {
-	const struct sc_source *source = local->replay.sources;
-	struct sc_log *log = sc_history_log(source->history);
-	struct sc_err warning;
-	int rc = o->follow ? sc_follow_open(log, &local->replay.follow, err) : 0;
+	struct sc_replay *replay = &local->replay;
+	int rc = o->follow ? sc_followers_open(replay, &replay->follow, err) : 0;
 
-	if (local->replay.follow && sc_follow_polling(local->replay.follow, &warning))
-		sc_say_err(SC_WARNING, &warning);
 	if (rc == 0 && o->lines && !o->rows.last)
-		rc = place_tail(o, source->history, err);
+		rc = place_tail(o, replay, err);
 	if (rc == 0)
 		rc = sc_local_position(local, err);
-	if (rc == 0 && !o->archive)
-		sc_advise_archived(log, &o->rows, source->from);
+	for (size_t i = 0; rc == 0 && !o->archive && i < replay->count; i++)
+		sc_advise_archived(sc_history_log(replay->sources[i].history), &o->rows,
+				   replay->sources[i].from);
 	return rc;
 }
 
-static int print_rows(struct read_opts o, const char *path, struct sc_err *err)
+static int print_rows(struct read_opts o, char *const *operands, struct sc_err *err)
 {
 	const struct sc_store_settings settings = {
 		.patience = SC_PATIENCE_UNDER_WAY,
@@ -91,25 +89,27 @@ static int print_rows(struct read_opts o, const char *path, struct sc_err *err)
 		.stop = sc_stop_requested,
 		.warn = sc_say_warning,
 	};
-	struct sc_local local = { .path = path };
+	struct sc_local local = { .path = operands[0] };
+	size_t count = 0;
 	char url[SC_STORE_URL_SIZE];
 	int rc = sc_selection_check(&o.rows, "cannot read", err);
 
+	while (operands[count])
+		count++;
+	o.consumer.exec.short_queue = o.follow && count > 1;
 	if (o.archive && !strcmp(o.archive, "none"))
 		o.archive = NULL;
 	if (rc == 0)
 		rc = sc_store_locate(&o.archive, url, err);
-	if (rc == 0 && sc_store_is_url(path))
-		rc = sc_opt_clash(err, "cannot read", "LOG is a directory, not a URL",
-				  "print an archive with sc-catchup");
 	if (rc == 0)
-		rc = sc_local_open(&local, 1, &o.rows, &o.consumer, err);
+		rc = operands_check(&o, operands, err);
+	if (rc == 0)
+		rc = sc_local_open(&local, count, &o.rows, &o.consumer, err);
 	local.replay.contiguous = o.contiguous;
 	if (rc < 0)
 		return sc_local_close(&local, rc, err);
 	sc_local_show_progress(&local, o.follow, &o.common);
-	rc = sc_history_open(path, o.archive ? o.archive : SC_HISTORY_NONE, &settings,
-			     &local.replay.sources->history, err);
+	rc = operands_open(&o, operands, &settings, &local.replay, err);
 	if (rc == 0)
 		rc = position(&o, &local, err);
 	if (rc == 0)
@@ -123,7 +123,7 @@ static int print_rows(struct read_opts o, const char *path, struct sc_err *err)
 
 int run_read(const void *given, char *const *operands, struct sc_err *err)
 {
-	return print_rows(*(const struct read_opts *)given, operands[0], err);
+	return print_rows(*(const struct read_opts *)given, operands, err);
 }
 
 int run_tail(const void *given, char *const *operands, struct sc_err *err)
@@ -141,5 +141,5 @@ int run_tail(const void *given, char *const *operands, struct sc_err *err)
 		o.rows.range = (struct sc_range){ .from_given = true, .from = n > 1 ? n : 0 };
 	else
 		o.rows.last = n < INT64_MAX ? (int64_t)n : INT64_MAX;
-	return print_rows(o, operands[0], err);
+	return print_rows(o, operands, err);
 }

@@ -102,6 +102,14 @@ extern const struct sc_opt revive_options[];
 struct retire_opts { struct sc_common common; struct sc_replication_options replication; const char *consumer; };
 struct plain_opts { struct sc_common common; };
 
+/* operands.c */
+struct sc_replay;
+struct sc_store_settings;
+int operands_check(const struct read_opts *o, char *const *operands, struct sc_err *err);
+/* Opens the history of each source of REPLAY. */
+int operands_open(const struct read_opts *o, char *const *operands, const struct sc_store_settings *settings,
+		  struct sc_replay *replay, struct sc_err *err);
+
 /* check.c */
 extern const struct sc_opt check_options[];
 struct check_opts { struct sc_common common; int64_t max_age_ms, max_unarchived_ms; bool levels; };

@@ -22,6 +22,10 @@
 #define BUFFER_MAX (SC_MESSAGE_MAX + (1u << 20))
 #define DIRECT (32u << 10) /* runs from this size on are written as they are */
 #define ATTEND_MS 50
+/* A log's turn ends when it has printed or read this much. A command takes far longer for a row. */
+#define TURN_ROWS 1024
+#define TURN_ROWS_EXEC 16
+#define TURN_BYTES (256u << 10)
 
 struct printer {
 	const struct sc_replay *o;
@@ -30,18 +34,32 @@ struct printer {
 	struct sc_unique unique;
 	struct sc_latest latest;
 	struct sc_pace pace;
-	uint64_t left;  /* rows still to print */
-	uint64_t live;  /* the first offset that is newer than the replay */
-	int64_t due_ms; /* of the next attend_reader */
-	bool is_quiet;  /* the last one had nothing to write */
-	bool direct;    /* lines go to `out`, without a consumer or a pause */
-	bool plain;     /* the stored lines are the output */
-	bool holding;   /* for --latest */
+	uint64_t left;    /* rows still to print */
+	uint64_t live;    /* the first offset that is newer than the replay */
+	int64_t due_ms;   /* of the next attend_reader */
+	bool is_quiet;    /* the last one had nothing to write */
+	bool direct;      /* lines go to `out`, without a consumer or a pause */
+	bool plain;       /* the stored lines are the output */
+	bool holding;     /* for --latest */
+	bool has_rewound; /* for --unique */
 };
 
 static bool running(const struct printer *p)
 {
 	return p->left && !p->o->stop(p->o->arg);
+}
+
+static bool follows_several(const struct sc_replay *o)
+{
+	return o->follow && o->count > 1;
+}
+
+/* Whether S may have another row now. */
+static bool is_readable(const struct printer *p, const struct sc_source *s)
+{
+	if (follows_several(p->o) && !s->window)
+		return sc_followers_is_awake(p->o->follow, s);
+	return !s->done;
 }
 
 static int write_lines(const struct printer *p, struct sc_span lines, struct sc_err *err)
@@ -127,7 +145,7 @@ static int idle(struct printer *p, int64_t wait_us, struct sc_err *err)
 	struct pollfd fds[3] = {
 		{ .fd = p->o->out_fd },
 		{ .fd = p->o->stop_fd, .events = POLLIN },
-		{ .fd = p->o->follow ? sc_follow_fd(p->o->follow) : -1, .events = POLLIN },
+		{ .fd = p->o->follow ? sc_followers_fd(p->o->follow) : -1, .events = POLLIN },
 	};
 	int rc = 0;
 
@@ -140,7 +158,7 @@ static int idle(struct printer *p, int64_t wait_us, struct sc_err *err)
 	if (fds[0].revents & (POLLERR | POLLHUP | POLLNVAL))
 		return sc_err_sys(err, SC_E_IO, EPIPE, "cannot write to standard output");
 	if (p->o->follow)
-		sc_follow_clear(p->o->follow);
+		sc_followers_wake(p->o->follow);
 	return rc;
 }
 
@@ -231,19 +249,28 @@ static int take_row(struct printer *p, const struct sc_source *s, struct sc_err 
 	return sc_source_explain(s, true, sc_latest_put(&p->latest, s->row.msg, row, err), err);
 }
 
-/* Reads the next run of S, or waits for one. A run that needs no change is printed at once. */
+static bool is_at_horizon(const struct sc_source *s)
+{
+	return s->horizon && s->horizon < s->end && !s->window &&
+	       sc_history_offset(s->history) >= s->horizon;
+}
+
+/* Reads the next run of S; if there is none yet, waits or suspends S. A run that needs no change is
+ * printed at once. */
 static int read_run(struct printer *p, struct sc_source *s, struct sc_err *err)
 {
 	int rc = attend_reader(p, err);
 
 	if (rc == 0)
-		rc = sc_source_read(s, err);
+		rc = is_at_horizon(s) ? 1 : sc_source_read(s, err);
+	if (rc == 1 && follows_several(p->o))
+		return sc_followers_suspend(p->o->follow, s, err);
 	if (rc == 0 && s->run.rows)
 		sc_meter_add(s->run.rows, s->run.lines.len);
 	if (rc >= 0 && p->holding && (rc == 1 || s->run.first >= p->live))
 		return release(p, err);
 	if (rc == 1)
-		return idle(p, sc_follow_poll_ms(p->o->follow) * INT64_C(1000), err);
+		return idle(p, sc_followers_wait_us(p->o->follow), err);
 	if (rc < 0 || !p->direct || !p->plain || p->holding || !s->rest.len ||
 	    s->run.last >= s->end || s->run.rows > p->left || !sc_gaps_pass_run(&s->gaps, &s->run))
 		return rc;
@@ -257,7 +284,7 @@ static int advance(struct printer *p, struct sc_source *s, struct sc_err *err)
 {
 	int rc = 0;
 
-	while (rc == 0 && !s->done && running(p) && (rc = sc_source_next(s, err)) == 0) {
+	while (rc == 0 && is_readable(p, s) && running(p) && (rc = sc_source_next(s, err)) == 0) {
 		rc = report_position(p, s, err);
 		if (rc == 0 && !s->done && running(p))
 			rc = read_run(p, s, err);
@@ -278,8 +305,9 @@ static int rewind_all(struct printer *p, struct sc_err *err)
 	int64_t first_us = INT64_MAX;
 	int rc = 0;
 
+	p->has_rewound = true;
 	for (const struct sc_source *s = first; s < end; s++)
-		if (!s->done)
+		if (is_readable(p, s))
 			first_us = MIN(first_us, MIN(s->time_us, s->run.appended_us));
 	for (struct sc_source *s = first; rc == 0 && running(p) && s < end; s++) {
 		rc = sc_source_rewind(s, first_us - p->unique.within_us, err);
@@ -295,7 +323,7 @@ static int merge(struct printer *p, struct sc_err *err)
 
 	for (size_t i = 0; rc == 0 && i < p->o->count; i++)
 		rc = advance(p, &p->o->sources[i], err);
-	if (rc == 0 && p->o->unique && p->ready.count)
+	if (rc == 0 && p->o->unique && !p->has_rewound && p->ready.count)
 		rc = rewind_all(p, err);
 	while (rc == 0 && running(p) && p->ready.count) {
 		struct sc_source *s = &p->o->sources[sc_heap_first(&p->ready)->minor];
@@ -311,6 +339,68 @@ static int merge(struct printer *p, struct sc_err *err)
 	if (rc == 0)
 		rc = release(p, err);
 	return rc < 0 ? rc : report_position(p, p->o->sources, err);
+}
+
+/* Merges the rows that the logs have now. The horizons keep a busy log from prolonging that. */
+static int merge_round(struct printer *p, struct sc_err *err)
+{
+	uint64_t first;
+	int rc = 0;
+
+	for (struct sc_source *s = p->o->sources; rc == 0 && s < p->o->sources + p->o->count; s++)
+		if (is_readable(p, s))
+			rc = sc_history_bounds(s->history, &first, &s->horizon, err);
+	return rc < 0 ? rc : merge(p, err);
+}
+
+static int take_turn(struct printer *p, struct sc_source *s, struct sc_err *err)
+{
+	size_t rows_left = p->o->consumer ? TURN_ROWS_EXEC : TURN_ROWS, bytes = 0;
+	int rc = 0;
+
+	while (rc == 0 && rows_left && running(p) && is_readable(p, s)) {
+		rc = sc_source_next(s, err);
+		if (rc == 1) {
+			rc = take_row(p, s, err);
+			rows_left--;
+			continue;
+		}
+		if (rc == 0)
+			rc = report_position(p, s, err);
+		if (rc < 0 || s->done || bytes >= TURN_BYTES)
+			break;
+		rc = read_run(p, s, err);
+		bytes += s->run.lines.len;
+	}
+	return rc;
+}
+
+/* The logs take turns, unless the result depends on the order of their rows. */
+static int follow_several(struct printer *p, struct sc_err *err)
+{
+	const bool needs_order = p->o->unique || p->o->latest;
+	struct sc_source *first = p->o->sources, *end = first + p->o->count;
+	int rc = 0;
+
+	while (rc == 0 && running(p)) {
+		bool has_more = false, has_ended = true;
+
+		if (needs_order)
+			rc = merge_round(p, err);
+		for (struct sc_source *s = first; rc == 0 && s < end; s++) {
+			if (!needs_order)
+				rc = take_turn(p, s, err);
+			has_more |= is_readable(p, s);
+			has_ended &= s->done;
+		}
+		if (rc < 0 || has_ended || !running(p))
+			break;
+		if (has_more)
+			sc_followers_wake(p->o->follow);
+		else
+			rc = idle(p, sc_followers_wait_us(p->o->follow), err);
+	}
+	return rc;
 }
 
 static int print_filled(struct printer *p, struct sc_err *err)
@@ -462,10 +552,12 @@ int sc_replay_run(struct sc_replay *o, struct sc_err *err)
 	report_path(o, "--time-from", o->time_from);
 	report_path(o, "--unique", o->unique);
 	report_path(o, "--latest", o->latest);
-	if (rc == 0 && o->latest && o->follow)
+	if (rc == 0 && o->latest && o->follow && o->count == 1)
 		rc = sc_history_bounds(o->sources->history, &first, &p.live, err);
 	if (rc == 0 && o->fill)
 		rc = print_filled(&p, err);
+	else if (rc == 0 && follows_several(o))
+		rc = follow_several(&p, err);
 	else if (rc == 0)
 		rc = o->reverse ? print_reversed(&p, err) : merge(&p, err);
 	o->printed = wanted - p.left;

@@ -11,7 +11,7 @@
 #define SC_HISTORY_REPLAY_H
 
 #include "json/jq/jq.h"
-#include "log/follow.h"
+#include "history/followers.h"
 #include "history/history.h"
 
 /* Takes the rows in place of a descriptor. */
@@ -35,7 +35,8 @@ struct sc_replay {
 	bool reverse;                 /* newest first; see history/reverse.h */
 	struct sc_fill *fill;         /* adds rows to the only source (history/fill.h); may be NULL */
 	bool shares_terminal;         /* with the progress line, which is erased for each write */
-	struct sc_follow *follow;     /* wait for more rows of the only source; may be NULL */
+	bool from_end;                /* each source starts after its last row */
+	struct sc_followers *follow;  /* wait for more rows; may be NULL */
 	int out_fd;                   /* errors call it standard output */
 	const struct sc_replay_consumer *consumer; /* or NULL */
 	int stop_fd;                  /* readable once STOP returns true */

@@ -88,7 +88,7 @@ int sc_source_init(struct sc_source *s, struct sc_err *err)
 	s->unread = o->rows->last && !o->follow ? (uint64_t)o->rows->last : UINT64_MAX;
 	s->gaps = (struct sc_gaps){ .warn = o->warn, .refuse = o->contiguous };
 	s->gaps.log = o->count > 1 ? sc_history_name(s->history) : NULL;
-	s->gaps.next = s->from == o->rows->range.from ? s->from : 0;
+	s->gaps.next = o->from_end || s->from == o->rows->range.from ? s->from : 0;
 	sc_jq_watch_comparisons(o->where, o->warn);
 	sc_prune_init(&s->prune, o->where, &o->rows->range);
 	s->ahead = (struct sc_ahead){ .end = s->end,
@@ -284,10 +284,15 @@ int sc_source_next(struct sc_source *s, struct sc_err *err)
 int sc_source_rewind(struct sc_source *s, int64_t since_us, struct sc_err *err)
 {
 	const struct sc_range range = { .since_given = true, .since_us = since_us };
+	const uint64_t next = sc_history_offset(s->history);
 	uint64_t at = s->from, end, removed = 0;
 	int rc = sc_history_range(s->history, &range, false, &at, &end, err);
 
-	s->limit = s->from = s->done ? s->end : s->run.first;
+	if (s->done)
+		s->from = s->end;
+	else /* a follower may have no run */
+		s->from = s->run.rows ? s->run.first : next;
+	s->limit = s->from;
 	s->rest.len = 0;
 	s->done = s->timed = false;
 	s->window = true;

@@ -35,6 +35,7 @@ struct sc_source {
 	bool lacks_times;           /* it has rows, and --time-from gives null for all */
 	uint64_t unread;            /* rows that --last allows, from `run` on */
 	uint64_t limit;             /* `end`, or in the window `from` */
+	uint64_t horizon;           /* set by a replay that follows several logs by time: where its round ends */
 	uint64_t skipped;           /* rows that the statistics excluded */
 	bool done, timed, window;   /* timed: `time_us` came from --time-from */
 	struct sc_gaps gaps;

@@ -140,6 +140,8 @@ void sc_exec_free(struct sc_exec *e)
 
 bool sc_exec_full(const struct sc_exec *e)
 {
+	if (e->o.short_queue && e->count >= 2 * (size_t)MAX(e->o.rows, 1))
+		return true;
 	return e->lines.len >= SC_EXEC_BUFFER || e->count >= SC_EXEC_ROWS_MAX;
 }
 

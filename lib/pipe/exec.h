@@ -25,6 +25,8 @@
 
 #define SC_EXEC_BUFFER (1u << 20) /* lines held while a run is busy */
 #define SC_EXEC_ROWS_MAX 100000
+/* For an operand that makes no sense. */
+#define SC_EXEC_QUOTE_ADVICE "if that is a part of the --exec command, quote the whole command"
 
 struct sc_cursor;
 struct sc_events;
@@ -37,6 +39,7 @@ struct sc_exec_options {
 	int64_t retries;  /* for each row */
 	const char *skip; /* the file for rows that are set aside, or NULL */
 	int64_t timeout_ms; /* of one run; 0 or less: none */
+	bool short_queue; /* hold rows for only one run after the current one */
 	struct sc_cursor *cursor; /* that records the progress, or NULL */
 };
 

@@ -211,8 +211,12 @@ void sc_local_show_progress(struct sc_local *l, bool follows, const struct sc_co
 
 static int select_forwards(struct sc_source *s, struct sc_err *err)
 {
-	int rc = sc_history_select(s->history, s->o->rows, s->o->follow, &s->from, &s->end, err);
+	struct sc_selection rows = *s->o->rows;
+	uint64_t first;
+	int rc = s->o->from_end ? sc_history_bounds(s->history, &first, &rows.range.from, err) : 0;
 
+	if (rc == 0)
+		rc = sc_history_select(s->history, &rows, s->o->follow, &s->from, &s->end, err);
 	return rc == 0 ? sc_history_begin(s->history, s->from, s->end, err) : rc;
 }
 
@@ -227,6 +231,7 @@ int sc_local_position(struct sc_local *l, struct sc_err *err)
 		l->rows->range.from_given = true;
 		l->rows->range.from = next;
 		rc = sc_consumer_start(o->start, &l->rows->range.from, err);
+		p->from_end = rc == 1 && p->count > 1;
 	}
 	if (rc >= 0)
 		rc = o->cursor ? resume(l, next, l->rows, err) : 0;
@@ -405,7 +410,7 @@ int sc_local_close(struct sc_local *l, int rc, struct sc_err *err)
 	sc_jq_free(l->replay.latest);
 	sc_jq_free(l->replay.unique);
 	sc_jq_free(l->replay.where);
-	sc_follow_close(l->replay.follow);
+	sc_followers_close(l->replay.follow);
 	for (size_t i = 0; i < l->replay.count; i++)
 		sc_history_close(l->replay.sources[i].history);
 	free(l->replay.sources);
