@@ -1,5 +1,6 @@
 /* operands.c: the logs that read and tail are given. */
 #include "history/source.h"
+#include "kv/heap.h"
 #include "sc-log.h"
 
 #define TRIED "cannot read"
@@ -55,6 +56,8 @@ int operands_open(const struct read_opts *o, char *const *operands,
 	int rc = 0;
 
 	replay->names = replay->count > 1;
+	if (replay->count > 1)
+		sc_kv_tune_heap();
 	for (size_t i = 0; rc == 0 && i < replay->count; i++) {
 		replay->sources[i].name = operands[i];
 		rc = sc_history_open(operands[i], o->archive ? o->archive : SC_HISTORY_NONE,

@@ -374,6 +374,8 @@ int sc_local_run(struct sc_local *l, struct sc_err *err)
 
 	if (!l->delivery)
 		return sc_replay_run(o, err);
+	if (sc_history_log(o->sources->history))
+		sc_consumer_begin(l->options, log_path(l), o->sources->from - 1);
 	if (cursor_of(l) && l->save_start &&
 	    sc_cursor_create(cursor_of(l), o->sources->from - 1, err) < 0)
 		return err->code;
