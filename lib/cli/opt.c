@@ -510,7 +510,7 @@ static int refuse_name(const struct source *s, const char *word, const char *nam
 	char copy[80];
 	size_t count = 0;
 
-	sc_err_set(s->err, SC_E_USAGE, "cannot start", "there is no option %.*s",
+	sc_err_set(s->err, SC_E_USAGE, "cannot start", SC_OPT_UNKNOWN "%.*s",
 		   (int)MIN(len + 2, 200), word);
 	snprintf(copy, sizeof(copy), "%.*s", (int)MIN(len, sizeof(copy) - 1), name);
 	for (const struct sc_opt *o = s->table; o->name && count < 256; o++)
@@ -528,7 +528,7 @@ static int refuse_letter(const struct source *s, const char *word, char letter)
 {
 	const struct sc_opt *o = find_name(s->table, word + 1, strcspn(word + 1, "="));
 
-	sc_err_set(s->err, SC_E_USAGE, "cannot start", "there is no option -%c", letter);
+	sc_err_set(s->err, SC_E_USAGE, "cannot start", SC_OPT_UNKNOWN "-%c", letter);
 	if (o)
 		sc_err_next(s->err, "long options take two dashes: --%s", o->name);
 	return located(s);

@@ -12,6 +12,8 @@
 
 #include "cli/opt.h"
 
+#define SC_OPT_UNKNOWN "there is no option " /* an error's reason, before the option */
+
 /* Refuse a URL as VALUE if its PLACEHOLDER in the help text names a local path: FILE, DIR, LOG,
  * NAME=LOG or [NAME=]LOG. WHAT names the argument in the error. */
 int sc_opt_check_path(const char *what, const char *placeholder, const char *value,

@@ -20,6 +20,7 @@
 #include "cli/meter.h"
 #include "cli/opt_internal.h"
 #include "cli/time_range.h"
+#include "cli/siblings.h"
 #include "cli/time_zone.h"
 #include "cli/usage.h"
 #include "cli/watchdog.h"
@@ -328,6 +329,8 @@ static int fill(struct frame *f, struct sc_err *err)
 	if (rc == 0)
 		rc = sc_opt_parse(table, f->argc, f->argv, f->opts, &f->operands, &f->operand_count,
 				  err);
+	if (rc == SC_E_USAGE && f->verb >= 0)
+		sc_siblings_advise(f->program->name, f->program->verbs[f->verb].name, err);
 	return rc;
 }
 
