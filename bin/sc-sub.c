@@ -37,6 +37,7 @@ static const char *const lives[] = { [SC_DS_LONG_POLL] = "long-poll", [SC_DS_SSE
 static const struct sc_opt options[] = {
 	SC_OPT_GROUP("Row selection"),
 	SC_SELECTION_OPTIONS(struct opts, rows),
+	SC_UNIQUE_OPTIONS(struct opts, rows),
 	SC_LATEST_OPTION(struct opts, rows),
 	{ .name = "until-end",
 	  .kind = SC_OPT_FLAG,
@@ -245,6 +246,7 @@ static void fill(const struct opts *o, const struct sc_urls *urls,
 		.delivery = {
 			.cursor = o->consumer.cursor, .cursor_uri = o->cursor_uri, .upload_ms = o->upload_ms,
 			.rows = { .where = o->rows.where, .filter = o->filter, .compiled = report_jq,
+				  .unique = o->rows.unique, .within_ms = o->rows.within_ms,
 				  .payload = o->rows.payload, .times = o->rows.times },
 			.exec = o->consumer.exec, .ack_fd = sc_consumer_ack_fd(&o->consumer),
 			.fd = STDOUT_FILENO, .idle_ms = o->idle_ms,
@@ -271,6 +273,8 @@ static int check_ds(const struct opts *o, struct sc_err *err)
 		return sc_opt_clash(err,
 				    o->rows.times ? "cannot use --times" : "cannot use --speed",
 				    no_times, next);
+	if (o->rows.unique)
+		return sc_opt_clash(err, "cannot use --unique", no_times, next);
 	if (o->consumer.name)
 		return sc_opt_clash(err, "cannot use --name",
 				    "a Durable Streams server accepts no progress reports", next);

@@ -78,6 +78,10 @@ static inline bool sc_selection_is_from_earliest(const struct sc_selection *sele
 	  .seen = SC_SELECTION_AT(opts, member, within_given), \
 	  .help = "how far back --unique looks, in append time" }
 
+/* A reader's warning if it cannot load the keys before its start, and the usual reason. */
+#define SC_UNIQUE_UNSEEN "--unique may print duplicates of earlier rows"
+#define SC_UNIQUE_REMOVED "part of the window before the start may have been removed"
+
 #define SC_LATEST_OPTION(opts, member) \
 	{ .name = "latest", .kind = SC_OPT_TEXT, .arg = "JQ", \
 	  .into = SC_SELECTION_AT(opts, member, latest), \

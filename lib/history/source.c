@@ -133,8 +133,7 @@ static void warn_unseen(const struct sc_source *s, const char *reason)
 {
 	struct sc_err warning;
 
-	sc_err_set(&warning, SC_E_REFUSED, "--unique may print duplicates of earlier rows", "%s",
-		   reason);
+	sc_err_set(&warning, SC_E_REFUSED, SC_UNIQUE_UNSEEN, "%s", reason);
 	sc_source_explain(s, false, SC_E_REFUSED, &warning);
 	s->o->warn(&warning);
 }
@@ -299,7 +298,7 @@ int sc_source_rewind(struct sc_source *s, int64_t since_us, struct sc_err *err)
 	if (rc == 0)
 		rc = sc_history_count_removed(s->history, at, &removed, err);
 	if (removed)
-		warn_unseen(s, "part of the window before the start may have been removed");
+		warn_unseen(s, SC_UNIQUE_REMOVED);
 	if (rc >= 0)
 		rc = sc_history_begin(s->history, at, s->limit, err);
 	return pass_damage(s, at, rc, err);

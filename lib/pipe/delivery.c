@@ -270,6 +270,11 @@ struct sc_cursor *sc_delivery_cursor(struct sc_delivery *d)
 	return d->cursor;
 }
 
+struct sc_rows *sc_delivery_rows(struct sc_delivery *d)
+{
+	return d->rows;
+}
+
 void sc_delivery_set_end(struct sc_delivery *d, uint64_t end, int64_t now_us)
 {
 	if (d->end != UINT64_MAX)
@@ -302,7 +307,10 @@ int sc_delivery_row(struct sc_delivery *d, const struct sc_data *row, uint64_t k
 	if (!d->first_key)
 		d->first_key = key;
 	sc_delivery_reach(d, key);
-	if (d->scanning) {
+	rc = sc_rows_admit(d->rows, row, err);
+	if (rc <= 0) {
+		rc = rc < 0 ? rc : sc_delivery_skip(d, key, err);
+	} else if (d->scanning) {
 		rc = sc_rows_hold(d->rows, row, &d->held, err);
 	} else if (d->pipe->backlog || d->pace.speed > 0) {
 		rc = sc_latest_put(&d->held, SC_SPAN(""),

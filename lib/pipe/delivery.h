@@ -54,6 +54,7 @@ int sc_delivery_new(struct sc_pipe *pipe, const struct sc_delivery_options *opti
 		    struct sc_delivery **ret_delivery, struct sc_err *err);
 void sc_delivery_free(struct sc_delivery *delivery);
 struct sc_cursor *sc_delivery_cursor(struct sc_delivery *delivery); /* NULL: none was asked for */
+struct sc_rows *sc_delivery_rows(struct sc_delivery *delivery);
 
 /* Rows below END existed at NOW_US, by the clock that stamps them. Only the first call counts. */
 void sc_delivery_set_end(struct sc_delivery *delivery, uint64_t end, int64_t now_us);

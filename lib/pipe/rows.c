@@ -5,6 +5,7 @@
 
 #include "base/file.h"
 #include "cli/say.h"
+#include "history/unique.h"
 #include "json/jq/condition.h"
 #include "json/jq/jq.h"
 #include "json/line.h"
@@ -12,6 +13,7 @@
 
 struct sc_rows {
 	struct sc_jq *where, *jq;
+	struct sc_unique unique; /* if it has a program, sc_rows_admit applies `where` */
 	bool payload, times;
 	struct sc_bytes value; /* a row whose white space would break the line */
 };
@@ -44,7 +46,10 @@ int sc_rows_new(const struct sc_rows_options *o, struct sc_rows **ret_rows, stru
 	r->payload = o->payload;
 	r->times = o->times;
 	sc_bytes_init(&r->value, SIZE_MAX / 4);
+	sc_unique_init(&r->unique, NULL, o->within_ms * 1000);
 	rc = compile(o, "--where", o->where, &r->where, err);
+	if (rc == 0)
+		rc = compile(o, "--unique", o->unique, &r->unique.jq, err);
 	if (rc == 0)
 		rc = compile(o, "--filter", o->filter, &r->jq, err);
 	if (rc < 0) {
@@ -63,13 +68,15 @@ void sc_rows_free(struct sc_rows *r)
 		return;
 	sc_jq_free(r->where);
 	sc_jq_free(r->jq);
+	sc_jq_free(r->unique.jq);
+	sc_unique_done(&r->unique);
 	sc_bytes_done(&r->value);
 	free(r);
 }
 
 bool sc_rows_unchanged(const struct sc_rows *r)
 {
-	return !r->where && !r->jq && !r->payload && !r->times;
+	return !r->where && !r->unique.jq && !r->jq && !r->payload && !r->times;
 }
 
 int sc_rows_put_line(struct sc_bytes *out, bool has_offset, uint64_t offset, struct sc_span msg)
@@ -146,12 +153,35 @@ static int name_row(uint64_t offset, struct sc_err *err)
 	return sc_err_on(err, "on row", digits);
 }
 
+void sc_rows_ignore_nulls(struct sc_rows *r)
+{
+	r->unique.ignores_nulls = true;
+}
+
+int sc_rows_admit(struct sc_rows *r, const struct sc_data *row, struct sc_err *err)
+{
+	bool keep = true;
+	int rc;
+
+	if (!r->unique.jq)
+		return 1;
+	rc = r->where ? sc_jq_filter(r->where, row->msg, &keep, err) : 0;
+	if (rc >= 0)
+		rc = keep ? sc_unique_pass(&r->unique, row->msg, row->ts_us, err) : 0;
+	return rc < 0 && row->has_offset ? name_row(row->offset, err) : rc;
+}
+
+int sc_rows_remember(struct sc_rows *r, const struct sc_data *row, struct sc_err *err)
+{
+	return sc_rows_admit(r, row, err) == SC_E_NOMEM ? SC_E_NOMEM : 0;
+}
+
 int sc_rows_hold(struct sc_rows *r, const struct sc_data *row, struct sc_latest *latest,
 		 struct sc_err *err)
 {
 	const struct sc_latest_row held = { row->msg, row->offset, row->ts_us };
 	bool keep = true;
-	int rc = r->where ? sc_jq_filter(r->where, row->msg, &keep, err) : 0;
+	int rc = r->where && !r->unique.jq ? sc_jq_filter(r->where, row->msg, &keep, err) : 0;
 
 	if (rc >= 0 && keep)
 		rc = sc_latest_put(latest, row->msg, held, err);
@@ -165,7 +195,7 @@ int sc_rows_lines(struct sc_rows *r, const struct sc_data *row, struct sc_bytes 
 	size_t before = out->len;
 	enum sc_jq_answer answer = SC_JQ_KEEP;
 	bool keep = true;
-	int rc = r->where ? sc_jq_filter(r->where, row->msg, &keep, err) : 0;
+	int rc = r->where && !r->unique.jq ? sc_jq_filter(r->where, row->msg, &keep, err) : 0;
 
 	if (rc >= 0 && keep && r->jq)
 		rc = sc_jq_pass(r->jq, row->msg, take_result, &run, &answer, err);

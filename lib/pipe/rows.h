@@ -27,6 +27,8 @@ struct sc_rows;
 
 struct sc_rows_options {
 	const char *where;  /* jq condition, or NULL */
+	const char *unique; /* jq program for history/unique.h, or NULL */
+	int64_t within_ms;
 	const char *filter; /* jq program that may transform, run after `where`; or NULL */
 	bool payload;       /* msg alone */
 	bool times;         /* [offset,time,msg] */
@@ -39,6 +41,12 @@ int sc_rows_new(const struct sc_rows_options *options, struct sc_rows **ret_rows
 void sc_rows_free(struct sc_rows *rows);
 /* Whether every row becomes its own [offset,msg] line. */
 bool sc_rows_unchanged(const struct sc_rows *rows);
+/* For a stream with a schema, before its first row: in keys of `unique`, null members count as absent. */
+void sc_rows_ignore_nulls(struct sc_rows *rows);
+/* Call once for each row, in order, before the functions below. 0: `unique` drops it; 1: pass it on. */
+int sc_rows_admit(struct sc_rows *rows, const struct sc_data *row, struct sc_err *err);
+/* Only records the key of a row before the start. A program's failure on it is ignored. */
+int sc_rows_remember(struct sc_rows *rows, const struct sc_data *row, struct sc_err *err);
 /* Append the row's lines, each with its LF: one, none if the filter drops it, or as many as a
  * program that transforms gives. */
 int sc_rows_lines(struct sc_rows *rows, const struct sc_data *row, struct sc_bytes *out, uint64_t *ret_lines,

@@ -16,6 +16,8 @@ static const char *start_option(const struct sc_query *q)
 /* The option that needs the time of each row, or NULL. */
 static const char *time_option(const struct sc_query *q)
 {
+	if (q->o.unique)
+		return "--unique";
 	if (q->o.range.until_given)
 		return "--until";
 	if (q->o.times || q->o.speed > 0)

@@ -20,6 +20,7 @@ struct sc_session {
 	struct sc_bytes query; /* '?' and its query without an offset; may be empty */
 	bool has_next;         /* next: where to resume, 0 = earliest */
 	uint64_t next;
+	uint64_t reread_end; /* gaps up to this offset do not count */
 	bool explicit_start;
 	uint64_t rows;
 	bool past; /* a row beyond the range came: it is complete */
@@ -165,6 +166,14 @@ void sc_session_start_at(struct sc_session *s, uint64_t offset)
 	s->greeted = false;
 }
 
+void sc_session_reread(struct sc_session *s, uint64_t from, uint64_t end)
+{
+	sc_session_start_at(s, from);
+	s->reread_end = end;
+	s->order.has_last = false;
+	s->round = 0;
+}
+
 void sc_session_end_at(struct sc_session *s, uint64_t end)
 {
 	if (!s->has_end)
@@ -273,7 +282,7 @@ static int note_gap(struct sc_session *s, uint64_t offset, struct sc_err *err)
 {
 	if (!s->has_next || s->next == 0 || offset == s->next)
 		return 0;
-	if (offset > s->next && s->greeting.where.len > 0)
+	if (offset > s->next && (s->greeting.where.len > 0 || offset <= s->reread_end))
 		return 0; /* the server's filter leaves rows out */
 	if (offset < s->next) {
 		sc_err_set(err, SC_E_PROTOCOL, "cannot continue",
@@ -282,7 +291,7 @@ static int note_gap(struct sc_session *s, uint64_t offset, struct sc_err *err)
 		return sc_err_next(err, "the server repeats rows: report it to its operator");
 	}
 	s->has_gap = true;
-	s->gap = (struct sc_gap){ true, s->next, offset - 1 };
+	s->gap = (struct sc_gap){ true, MAX(s->next, s->reread_end), offset - 1 };
 	if (!s->o.contiguous)
 		return 0;
 	sc_err_set(err, SC_E_PROTOCOL, "cannot continue", "received offset %llu, expected %llu",

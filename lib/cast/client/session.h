@@ -77,6 +77,8 @@ void sc_session_free(struct sc_session *session);
 
 /* Before the first row: start at OFFSET (0 = earliest) instead, on a new connection. */
 void sc_session_start_at(struct sc_session *session, uint64_t offset);
+/* Goes back to FROM, on a new connection. Offset gaps below END are not reported. */
+void sc_session_reread(struct sc_session *session, uint64_t from, uint64_t end);
 /* Stop below END, unless an end is already set. */
 void sc_session_end_at(struct sc_session *session, uint64_t end);
 

@@ -4,68 +4,13 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "cast/client/blocks.h"
-#include "cast/client/catchup.h"
-#include "cast/client/quiet.h"
-#include "cast/client/reporter.h"
 #include "cast/client/start.h"
+#include "cast/client/subscription_internal.h"
 #include "pipe/protocol.h"
 #include "net/url.h"
 
 #define UNTIL_PAUSED_MS 1000
 #define UNTIL_MAX_MS 86400000 /* then the server's clock is read again */
-
-/*
- * What the connection is for. Only a greeting shows a stream's id and archive, so a refusal that
- * leads to the archive may first need an inquiry: a connection that is closed after its greeting.
- */
-enum phase {
-	LIVE,
-	RECONNECT, /* being replaced, which is no event; then LIVE */
-	INQUIRE,   /* where is the archive, or the start of an unresolved query? */
-	INQUIRED,  /* that connection is being closed */
-	VERIFY_ID, /* an inquiry only for the stream id, which is no event */
-	VERIFIED,  /* that connection is being closed */
-	CATCH_UP,  /* until a connection is accepted, a refusal needs no further inquiry */
-	REJOIN,    /* as RECONNECT; then CATCH_UP */
-};
-
-struct subscription {
-	struct sc_pipe pipe; /* first */
-	const struct sc_subscription_options *o;
-	struct sc_session *session;
-	struct sc_query query;
-	bool positioned; /* an option, the URL or a cursor specifies the start */
-	enum phase phase;
-	struct sc_delivery *delivery;
-	struct sc_catchup *catchup; /* NULL: not asked for */
-	struct sc_reporter reporter;
-	uint64_t unfinished;   /* every row below is finished; 0 until the first row is delivered */
-	struct sc_quiet quiet; /* runs while rows below the end are awaited */
-	struct sc_timer *until_timer;
-	struct sc_span origin; /* the URL up to the target */
-	struct sc_bytes target, full;
-	struct sc_client_blocks blocks;
-	bool answered;    /* a connection was greeted or has ended */
-	bool served;      /* a greeting, or another valid reply, has come */
-	bool exhausted;   /* the server has no more rows below the end */
-	uint64_t outages; /* reconnections to a stream without a log */
-};
-
-static bool inquiring(const struct subscription *s)
-{
-	return s->phase == INQUIRE || s->phase == VERIFY_ID;
-}
-
-static bool inquired(const struct subscription *s)
-{
-	return s->phase == INQUIRED || s->phase == VERIFIED;
-}
-
-static bool replacing(const struct subscription *s)
-{
-	return s->phase == RECONNECT || s->phase == REJOIN;
-}
 
 /* The replacement has connected, or failed to. What happens next is an event again. */
 static void end_replacement(struct subscription *s)
@@ -215,14 +160,18 @@ static int check_greeting(void *arg, const struct sc_greeting *g, struct sc_err 
 	struct subscription *s = arg;
 	const struct sc_start start = { s->o, s->session, sc_delivery_cursor(s->delivery),
 					s->pipe.events };
-	int rc = sc_query_greeting(&s->query, g, err);
+	int rc = sc_lookback_check_server(&s->window, g, err);
 
+	if (rc == 0)
+		rc = sc_query_greeting(&s->query, g, err);
 	if (rc == 0)
 		rc = sc_start_check_cursor(&start, g, err);
 	if (rc < 0)
 		return rc;
 	if (!s->served)
 		sc_start_explain(&start, g);
+	if (g->schema.len && !sc_session_rows(s->session))
+		sc_rows_ignore_nulls(sc_delivery_rows(s->delivery));
 	sc_reporter_greeted(&s->reporter, g);
 	sc_delivery_set_end(s->delivery, g->has_end ? g->end_offset : 0, g->sc_now_us);
 	return 0;
@@ -250,7 +199,7 @@ static uint64_t restart_offset(void *arg)
 
 	return sc_delivery_holds(s->delivery) && (!s->pipe.backlog || s->pipe.signo)
 		       ? first_unfinished(s)
-		       : sc_session_resume(s->session);
+		       : MAX(sc_session_resume(s->session), s->window.end);
 }
 
 /* "latest" and "earliest" move. Save what they mean now, or a restart before the first finished
@@ -261,7 +210,22 @@ static int save_start(struct subscription *s, uint64_t first, struct sc_err *err
 
 	if (!cursor || !first || s->query.early || sc_session_explicit(s->session))
 		return 0;
-	return sc_cursor_create(cursor, first - 1, err);
+	return sc_cursor_create(cursor, MAX(first, s->window.end) - 1, err);
+}
+
+static int aim(struct subscription *s, struct sc_err *err);
+
+/* Leaves the archive or the connection, to look up where the window begins. */
+static int look_back(struct subscription *s, struct sc_err *err)
+{
+	int rc;
+
+	s->phase = sc_catchup_active(s->catchup) ? VERIFY_ID : LOOK_BACK;
+	sc_catchup_stop(s->catchup);
+	rc = aim(s, err);
+	if (rc == 0)
+		sc_client_reconnect(s->pipe.client);
+	return rc;
 }
 
 static int deliver(struct subscription *s, const struct sc_data *row, struct sc_err *err)
@@ -271,9 +235,13 @@ static int deliver(struct subscription *s, const struct sc_data *row, struct sc_
 
 	if (rc <= 0)
 		return rc;
+	if (row->has_offset && row->offset < s->window.end)
+		return sc_rows_remember(sc_delivery_rows(s->delivery), row, err);
 	if (!s->unfinished && row->has_offset)
 		s->unfinished = row->offset;
 	rc = early ? save_start(s, row->offset, err) : 0;
+	if (rc == 0 && sc_lookback_begin(&s->window, row))
+		return look_back(s, err);
 	if (rc == 0)
 		rc = sc_delivery_row(s->delivery, row, row->has_offset ? row->offset : 0, err);
 	return rc;
@@ -386,7 +354,7 @@ static void on_message(void *arg, const struct sc_client_message *message)
 
 	if (!is_block)
 		sc_client_blocks_drain(&s->blocks);
-	if (s->pipe.ending || s->pipe.err.code || inquired(s))
+	if (s->pipe.ending || s->pipe.err.code || inquired(s) || s->phase == LOOK_BACK)
 		return;
 	if (inquiring(s))
 		peek(s, message);
@@ -449,6 +417,16 @@ static int go_back(struct subscription *s, enum sc_client_next *ret_next, struct
 	return 0;
 }
 
+static void on_found(void *arg, const struct sc_feed_info *archive)
+{
+	struct subscription *s = arg;
+
+	if (s->window.end)
+		sc_lookback_resolve(&s->window, archive);
+	else
+		sc_query_resolve(&s->query, archive);
+}
+
 /* The server has responded to the lookup. Rows that it has dropped are looked up in the archive. */
 static int finish_lookup(struct subscription *s, enum sc_client_next *ret_next, struct sc_err *err)
 {
@@ -460,16 +438,9 @@ static int finish_lookup(struct subscription *s, enum sc_client_next *ret_next, 
 		*ret_next = SC_CLIENT_REST;
 		return 0;
 	}
-	sc_query_resolve(&s->query, NULL);
+	on_found(s, NULL);
 	*ret_next = SC_CLIENT_AT_ONCE;
 	return aim(s, err);
-}
-
-static void on_found(void *arg, const struct sc_feed_info *archive)
-{
-	struct subscription *s = arg;
-
-	sc_query_resolve(&s->query, archive);
 }
 
 /* The server refused the subscription, as ERR says. Another may have the stream or the rows. */
@@ -492,13 +463,20 @@ static enum sc_client_next judge(struct subscription *s, const struct sc_client_
 	struct sc_err err;
 	int rc;
 
-	if (sc_client_failing_over(s->pipe.client)) { /* how it closed does not matter */
-		if (aim(s, &err) < 0)
+	if (s->phase == LOOK_BACK) {
+		s->phase = VERIFY_ID;
+		s->pipe.silent = true;
+		next = SC_CLIENT_AT_ONCE;
+	}
+	if (next == SC_CLIENT_AT_ONCE || sc_client_failing_over(s->pipe.client)) {
+		if (aim(s, &err) < 0) /* how it closed does not matter */
 			sc_pipe_give_up(&s->pipe, &err);
 		return next;
 	}
 	sc_err_clear(&err);
 	rc = sc_query_closed(&s->query, ended->close_code, ended->close_reason, &err);
+	if (rc == 0 && !inquired(s) && sc_lookback_closed(&s->window, ended))
+		s->phase = RECONNECT;
 	if (rc == 1 || replacing(s)) {
 		if (s->phase == LIVE || s->phase == CATCH_UP)
 			s->phase = s->phase == LIVE ? RECONNECT : REJOIN;
@@ -568,7 +546,7 @@ static int on_archived(void *arg, enum sc_session_step step, const struct sc_dat
 		return rc;
 	if (step == SC_STEP_ROW)
 		rc = deliver(s, row, err);
-	else if (step == SC_STEP_DROPPED) /* finished once the rows before it are */
+	else if (step == SC_STEP_DROPPED && row->offset >= s->window.end)
 		rc = sc_delivery_skip(s->delivery, row->offset, err);
 	if (rc == 0)
 		look_on(s);
@@ -583,7 +561,8 @@ static void on_caught_up(void *arg, const struct sc_err *err)
 	report_gap(s);
 	if (s->pipe.ending)
 		return;
-	if (err->code && !sc_session_cancel_rewind(s->session)) {
+	if (err->code && !sc_session_cancel_rewind(s->session) &&
+	    !sc_lookback_pass_archive(&s->window, err)) {
 		sc_pipe_give_up(&s->pipe, err);
 	} else if (aim(s, &late) < 0) {
 		sc_pipe_give_up(&s->pipe, &late);
@@ -617,6 +596,8 @@ static int set_up_query(struct subscription *s, bool has_cursor, struct sc_err *
 
 	sc_query_init(&s->query, &s->o->selection, s->session, s->pipe.events,
 		      has_cursor && !has_offset);
+	s->window = (struct sc_lookback){ .query = &s->query,
+					  .uses_archive = s->o->session.rounds };
 	s->phase = s->query.unresolved ? INQUIRE : LIVE;
 	s->positioned = has_cursor || has_offset || s->o->has_start || s->query.unresolved ||
 			s->o->selection.latest;

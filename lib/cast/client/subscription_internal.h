@@ -1,0 +1,66 @@
+/* cast/client/subscription_internal.h: the state of a subscription, and the phases of its connection. */
+#ifndef SC_CAST_CLIENT_SUBSCRIPTION_INTERNAL_H
+#define SC_CAST_CLIENT_SUBSCRIPTION_INTERNAL_H
+
+#include "cast/client/blocks.h"
+#include "cast/client/catchup.h"
+#include "cast/client/quiet.h"
+#include "cast/client/reporter.h"
+#include "cast/client/subscription.h"
+#include "cast/client/lookback.h"
+
+/*
+ * What the connection is for. Only a greeting shows a stream's id and archive, so a refusal that
+ * leads to the archive may first need an inquiry: a connection that is closed after its greeting.
+ */
+enum phase {
+	LIVE,
+	RECONNECT, /* being replaced, which is no event; then LIVE */
+	INQUIRE,   /* where is the archive, or the start of an unresolved query? */
+	INQUIRED,  /* that connection is being closed */
+	VERIFY_ID, /* an inquiry only for the stream id, which is no event */
+	VERIFIED,  /* that connection is being closed */
+	CATCH_UP,  /* until a connection is accepted, a refusal needs no further inquiry */
+	REJOIN,    /* as RECONNECT; then CATCH_UP */
+	LOOK_BACK, /* being closed; then VERIFY_ID looks up the window of --unique */
+};
+
+struct subscription {
+	struct sc_pipe pipe; /* first */
+	const struct sc_subscription_options *o;
+	struct sc_session *session;
+	struct sc_query query;
+	struct sc_lookback window;
+	bool positioned; /* an option, the URL or a cursor specifies the start */
+	enum phase phase;
+	struct sc_delivery *delivery;
+	struct sc_catchup *catchup; /* NULL: not asked for */
+	struct sc_reporter reporter;
+	uint64_t unfinished;   /* every row below is finished; 0 until the first row is delivered */
+	struct sc_quiet quiet; /* runs while rows below the end are awaited */
+	struct sc_timer *until_timer;
+	struct sc_span origin; /* the URL up to the target */
+	struct sc_bytes target, full;
+	struct sc_client_blocks blocks;
+	bool answered;    /* a connection was greeted or has ended */
+	bool served;      /* a greeting, or another valid reply, has come */
+	bool exhausted;   /* the server has no more rows below the end */
+	uint64_t outages; /* reconnections to a stream without a log */
+};
+
+static inline bool inquiring(const struct subscription *s)
+{
+	return s->phase == INQUIRE || s->phase == VERIFY_ID;
+}
+
+static inline bool inquired(const struct subscription *s)
+{
+	return s->phase == INQUIRED || s->phase == VERIFIED;
+}
+
+static inline bool replacing(const struct subscription *s)
+{
+	return s->phase == RECONNECT || s->phase == REJOIN;
+}
+
+#endif
