@@ -4,6 +4,7 @@
 #include <sys/param.h>
 
 #include "archive/record.h"
+#include "archive/unknown.h"
 #include "base/clock.h"
 #include "base/file.h"
 #include "cast/lookup.h"
@@ -168,6 +169,8 @@ static int resume(struct sc_stream *s, const struct sc_target *target,
 		return refuse(sub, state, offset, false, r);
 	sub->want = start;
 	tell_replay(g, state, start);
+	g->sc_archive_unknown = !offset && state->rows_before && !s->archive_shown &&
+				sc_archive_is_unknown(s->log);
 	return 0;
 }
 

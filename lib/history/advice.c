@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "archive/compare/holdings.h"
+#include "archive/unknown.h"
 #include "base/clock.h"
 #include "base/plural.h"
 #include "cli/say.h"
@@ -13,6 +14,9 @@
 #include "history/source.h"
 
 #define REMOVED "rows before offset %" PRIu64 " were removed and may match %s"
+#define UNKNOWN_ARCHIVE \
+	"rows before offset %" PRIu64 " may be in an archive, but the log's " SC_ARCHIVE_RECORD \
+	" is missing or damaged"
 
 static const char *start_option(const struct sc_selection *rows)
 {
@@ -137,6 +141,8 @@ void sc_advise_removed(struct sc_history *h, const struct sc_selection *rows, ui
 	struct sc_archive_record record = { .epoch = 0 };
 	struct sc_err warning;
 
+	if (sc_advise_unknown_archive(h, from))
+		return;
 	sc_err_set(&warning, SC_E_PARTIAL, "reading", REMOVED, from, start_option(rows));
 	sc_err_on(&warning, h->log ? "log" : "archive", sc_history_name(h));
 	if (has_unread_archive(h, &record))
@@ -184,6 +190,29 @@ void sc_advise_archived_by_server(uint64_t first)
 	       "the server's rows begin at offset %" PRIu64
 	       "; to read earlier ones from the archive, add --catch-up",
 	       first);
+}
+
+bool sc_advise_unknown_archive(struct sc_history *h, uint64_t from)
+{
+	struct sc_log_state state;
+	struct sc_err warning;
+
+	if (!h->log || h->url || from <= 1 || !sc_archive_is_unknown(h->log))
+		return false;
+	if (sc_log_state(h->log, &state, NULL) < 0 || !state.rows_before)
+		return false;
+	sc_err_set(&warning, SC_E_PARTIAL, "reading", UNKNOWN_ARCHIVE, from);
+	sc_log_err(h->log, &warning);
+	sc_err_next(&warning, "read them with --archive");
+	sc_say_loss(&warning);
+	return true;
+}
+
+const char *sc_advice_unknown_to_server(uint64_t from, char text[SC_ADVICE_TEXT])
+{
+	snprintf(text, SC_ADVICE_TEXT, UNKNOWN_ARCHIVE "; read them with --catch-up --archive",
+		 from);
+	return text;
 }
 
 void sc_advise_cursor(struct sc_history *h, const char *cursor, uint64_t saved, struct sc_err *err)

@@ -264,6 +264,8 @@ static void warn_of_removed(struct sc_history *h, const struct sc_selection *row
 	const bool is_relative = rows->last || (rows->range.since_given && !rows->range.from);
 	const bool may_warn = h->settings && h->settings->warn && !h->warned_of_removed;
 
+	if (may_warn && sc_selection_is_from_earliest(rows))
+		h->warned_of_removed = sc_advise_unknown_archive(h, from);
 	if (!is_relative || !may_warn || !may_match_removed(h, rows, from))
 		return;
 	h->warned_of_removed = true;

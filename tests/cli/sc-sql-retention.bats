@@ -65,3 +65,16 @@ expire() { # SEAL_OPTION...
 	ulimit -n 64
 	[[ $(sc-sql t 'SELECT count(*) n FROM log') == '{"n":35000}' ]]
 }
+
+@test "without archive.json, a query warns that earlier rows may be in an archive" {
+	mkdir A
+	for _ in 1 2; do
+		fill 1
+		sc-seal t --force --archive A --keep-rows 1
+	done
+	rm t/archive.json
+	run -0 sc-sql t 'SELECT count(*) n FROM log'
+	[[ $output == *'rows before offset 501 may be in an archive'* ]]
+	run -0 sc-sql t --archive A 'SELECT count(*) n FROM log'
+	[[ $output == '{"n":1000}' ]]
+}

@@ -41,7 +41,7 @@ warns() {
 	[[ $stderr == *"--unique may print duplicates of earlier rows: "*"$2"* ]]
 	rm -rf part
 	sc-log read t --from "$1" --times | sc-log append -q --create --mirror part
-	equal "$output" "$(sc-log read -q part --from 45 "${unique[@]}")"
+	equal "$output" "$(sc-log read part --from 45 "${unique[@]}")"
 }
 
 @test "every start and filter gives the local result" {
@@ -106,9 +106,9 @@ warns() {
 	rm "$(segment t 21)"
 	serve server t
 	unique=(--unique .k --unique-within 1h)
-	run -0 --separate-stderr sub --until-end --from 41
+	run -0 --separate-stderr sub -q --until-end --from 41
 	[[ $stderr == *'may print duplicates'* ]]
-	equal "$output" "$(sc-log read -q t --from 41 "${unique[@]}")"
+	equal "$output" "$(sc-log read t --from 41 "${unique[@]}")"
 }
 
 @test "a damaged or missing archive in the window only warns" {

@@ -38,7 +38,7 @@ static void warn_unseen(struct sc_lookback *w, const char *reason)
 		return;
 	w->has_warned = true;
 	snprintf(text, sizeof(text), "%s: %s", SC_UNIQUE_UNSEEN, reason);
-	sc_events_warning(w->query->events, text);
+	sc_events_incomplete(w->query->events, text);
 }
 
 static void continue_at(struct sc_lookback *w, uint64_t offset)

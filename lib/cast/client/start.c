@@ -30,7 +30,10 @@ void sc_start_explain(const struct sc_start *s, const struct sc_greeting *g)
 	struct sc_cursor *cursor = s->cursor;
 	bool is_earliest = o->has_offset ? !o->offset : o->has_fallback && !o->fallback;
 	bool has_start = s->o->has_start || o->has_fallback || sc_session_explicit(s->session);
+	char text[SC_ADVICE_TEXT];
 
+	if (g->sc_archive_unknown && !s->o->archive)
+		sc_events_incomplete(s->events, sc_advice_unknown_to_server(g->replay_first, text));
 	if (!g->durable || !s->o->events.say || rows->last || rows->range.since_given ||
 	    (cursor && sc_cursor_exists(cursor) && !o->has_offset))
 		return;
