@@ -9,6 +9,7 @@
 #include "cast/wire/target.h"
 #include "cli/meter.h"
 #include "cli/program.h"
+#include "cli/rerun.h"
 #include "cli/say.h"
 #include "durable/client/dspub.h"
 #include "net/ws/opts.h"
@@ -314,6 +315,8 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 	if (!o->ask)
 		report(&result);
 	report_unfinished(&result);
+	if (rc < 0 && result.rows && !o->producer && !o->seq)
+		sc_rerun_advise(0, err);
 	if (rc < 0)
 		return rc;
 	if (result.signo)

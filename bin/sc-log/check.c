@@ -271,6 +271,14 @@ static void print_result(const struct check_opts *o, const char *path, const str
 	}
 }
 
+/* A monitor can have a terminal too, as with ssh -t, and looks for this word. */
+static void show_status(int status, const char *path)
+{
+	printf("%s: ", statuses[status].label);
+	display_text(stdout, path);
+	putchar('\n');
+}
+
 static void show_figures(const struct result *r)
 {
 	const struct sc_health *h = &r->verdict.health;
@@ -286,18 +294,32 @@ static void show_figures(const struct result *r)
 		display_field("losses", "listed by sc-log info");
 }
 
+/* On standard error, it would come before the status. */
+static void show_reminder(FILE *out, const struct result *r)
+{
+	char line[SC_ERR_JSON];
+
+	if (!r->reminder.code)
+		return;
+	sc_err_line(&r->reminder, line, sizeof(line));
+	putc('\n', out);
+	display_text(out, line);
+	putc('\n', out);
+}
+
 static void show_result(const char *path, const struct result *r, struct overview *table)
 {
-	if (r->reminder.code)
-		sc_say_warning(&r->reminder);
 	if (table) {
 		overview_add_log(table, path, r->log, &r->verdict);
+		show_reminder(table->problems, r);
 		return;
 	}
+	show_status(verdict_status(&r->verdict), path);
 	display_field("log", "%s", path);
 	if (!r->verdict.failed)
 		show_figures(r);
 	verdict_print(&r->verdict);
+	show_reminder(stdout, r);
 }
 
 /* A log in a directory has DETAILS, or at a terminal a TABLE. */
@@ -321,7 +343,8 @@ static int check_log(const struct check_opts *o, const char *path, FILE *details
 	return status;
 }
 
-static int check_logs_in_table(const struct check_opts *o, const struct sc_log_list *list)
+static int check_logs_in_table(const struct check_opts *o, const char *dir,
+			       const struct sc_log_list *list)
 {
 	struct overview table;
 	int worst = CHECK_OK;
@@ -333,6 +356,8 @@ static int check_logs_in_table(const struct check_opts *o, const struct sc_log_l
 		if (statuses[status].rank > statuses[worst].rank)
 			worst = status;
 	}
+	if (worst != CHECK_OK || !o->common.quiet)
+		show_status(worst, dir);
 	overview_finish(&table);
 	return worst;
 }
@@ -382,7 +407,7 @@ int run_check(const void *given, char *const *operands, struct sc_err *err)
 	if (!list.count)
 		status = check_log(o, operands[0], NULL, NULL);
 	else if (display_is_terminal())
-		status = check_logs_in_table(o, &list);
+		status = check_logs_in_table(o, operands[0], &list);
 	else
 		status = check_logs(o, operands[0], &list);
 	sc_log_list_done(&list);

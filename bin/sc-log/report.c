@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "cli/rerun.h"
 #include "sc-log.h"
 
 #define REFUSAL_INTERVAL_US 60000000
@@ -103,6 +104,15 @@ static bool has_unread_input(int fd)
 	return ioctl(fd, FIONREAD, &bytes) == 0 && bytes != 0;
 }
 
+/* Lines with offsets are skipped the second time. A stop and a refused import have their own advice. */
+static bool needs_rerun_advice(const struct sc_intake_options *in,
+			       const struct sc_intake_result *result, int rc)
+{
+	if (rc == SC_E_PARTIAL)
+		return false;
+	return result->is_import ? rc != SC_E_DATA : !in->source && !in->mirror;
+}
+
 int report_end(const struct sc_intake_options *in, const struct sc_intake_result *result, int rc,
 	       struct sc_err *err)
 {
@@ -118,6 +128,8 @@ int report_end(const struct sc_intake_options *in, const struct sc_intake_result
 	if (rc < 0) {
 		sc_err_field_u64(err, "rows", result->rows);
 		add_unstored(err);
+		if (result->rows && needs_rerun_advice(in, result, rc))
+			sc_rerun_advise(progress.handled + 1, err);
 		if (err->errnum == EPIPE)
 			err->errnum = 0; /* of the --skip-bad file: not a reason to end quietly */
 		if (rc != SC_E_PARTIAL || !signum)

@@ -9,8 +9,8 @@
 #define RECORD_SEPARATOR '\x1e' /* RFC 7464 */
 #define TRIED "cannot read row"
 #define ONE_PER_LINE "expected one value per line"
-/* Objects pass through as raw text, because jq would round their numbers. */
-#define WRAP_COMMAND "jq -Rrc --unbuffered 'select(fromjson? | objects) // {\"$text\":.}'"
+/* Not `jq -R`: version 1.6 corrupts binary bytes, and UTF-8 in lines over 4 KiB. */
+#define WRAP_FILTER "the filter under \"Record an application's output\" in sc-guide(7)"
 
 #define IMPORT_ADVICE(first_edit) \
 	"to keep the times, use `sed '" first_edit "s/:\\?\\s/\",/; s/^/[null,\"/; s/$/]/' | " \
@@ -210,8 +210,8 @@ static int refuse(const struct sc_form *form, enum kind kind, struct sc_err *err
 	sc_err_set(err, SC_E_DATA, TRIED, "%s", kinds[kind].reason);
 	if (form->wraps && !kinds[kind].is_text)
 		return sc_err_next(
-			err, "to keep such lines as text, use `%s`; if it is all meant as JSON: %s",
-			WRAP_COMMAND, kinds[kind].hint);
+			err, "to keep such lines as text, use %s; if it is all meant as JSON: %s",
+			WRAP_FILTER, kinds[kind].hint);
 	return sc_err_next(err, "%s", kinds[kind].hint);
 }
 

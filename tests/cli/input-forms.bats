@@ -3,6 +3,7 @@
 # shellcheck disable=SC2154 # common.bash sets url
 
 load ../lib/common
+load ../lib/guide
 load http
 
 setup() {
@@ -82,12 +83,17 @@ teardown() { sc_teardown; }
 @test "the advice for a printed object among JSON rows stores every line" {
 	printf '{"id":9007199254740993,"p":0.10}\n{\n  port: 80\n}\nlater\n' >printed
 	run -65 sc-log append -q --wrap t <printed
-	sh -c "$(cut -d '`' -f 2 <<<"$output")" <printed | sc-log append --create --wrap u
+	guide print recipes.md "$(cut -d '"' -f 2 <<<"$output")" | sed -n '/^cat >wrap.py/,/^END/p' | sh
+	python3 -c 'print("\u20ac" * 5000)' >long
+	printf '\xff\0\n' | cat long - | python3 wrap.py | sc-log append -q --create --wrap v
+	sc-log read --payload -n 1 v | jq -r '.[]' | cmp - long
+	[[ $(sc-log tail -n 1 v) == *'"/wA="}]' ]]
+	python3 wrap.py <printed | sc-log append --create --wrap u
 	diff - <(sc-log read --payload u) <<-'END'
 		{"id":9007199254740993,"p":0.10}
-		{"$text":"{"}
-		{"$text":"  port: 80"}
-		{"$text":"}"}
-		{"$text":"later"}
+		{"$text": "{"}
+		{"$text": "  port: 80"}
+		{"$text": "}"}
+		{"$text": "later"}
 	END
 }

@@ -95,7 +95,7 @@ usage() {
 	logs
 	run -65 --separate-stderr pub "$url/typed" <<<$'{"a":1}\n\n{"a":2}\n{"a":3.5}\n{"a":4}'
 	[[ $output == $'[1,{"a":1,"b":null}]\n[2,{"a":2,"b":null}]' ]]
-	[[ $stderr == "sc-pub: "*"line 4: column 'a': 3.5 is a number with a fraction or exponent, and the column is an integer" ]]
+	[[ $stderr == "sc-pub: "*"line 4: column 'a': 3.5 is a number with a fraction or exponent, and the column is an integer; the earlier"* ]]
 	run -65 --separate-stderr pub --json "$url/rows" <<<$'{"a":1}\n{"a":'
 	[[ $(tail -1 <<<"$stderr" | jq .line) -eq 2 ]]
 	run -65 --separate-stderr pub "$url/typed" <<<$'3'

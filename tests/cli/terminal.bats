@@ -54,7 +54,7 @@ age='[0-9hms]+'
 	[[ $(wc -l <widths) == 1 && $(<widths) -le 72 ]]
 	mv screen info
 	show 2 check --levels d
-	same info screen
+	same <(echo 'CRITICAL: d' && cat info) screen
 	width=120 show 2 check --levels d
 	shows "$long 5 .* ok"
 	show 2 check -q d
@@ -74,6 +74,24 @@ age='[0-9hms]+'
 	commands | sh -e
 	show 0 check -q "$log"
 	[[ -z $output ]]
+}
+
+@test "check begins with its level, uncoloured, for a monitor that has a terminal" {
+	local path
+
+	unset NO_COLOR
+	rows d/t
+	shift_clock 60
+	for path in d d/t; do
+		show 0 check "$path"
+		[[ ${lines[0]} == "OK: $path" ]]
+		show 0 check -q "$path"
+		[[ -z $output ]]
+		show 2 check -q --levels --max-age 1s "$path"
+		[[ ${lines[0]} == "CRITICAL: $path" ]]
+	done
+	show 3 check missing
+	[[ ${lines[0]} == 'UNKNOWN: missing' ]]
 }
 
 @test "the command for a lost archive works as shown" {

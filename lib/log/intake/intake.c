@@ -680,6 +680,7 @@ int sc_intake_run(struct sc_log **log, const struct sc_intake_options *options,
 		options->warn(&unsynced);
 	options->progress->read = ret_result->lines + lines_left(&in);
 	ret_result->skipped += in.skipped_late;
+	ret_result->is_import = in.mirror == SC_MIRROR_IMPORT;
 	sc_gaps_finish(&in.gaps);
 	sc_intake_report_raised(&in);
 	ret_result->output_closed = in.out_failed && in.out_err.errnum == EPIPE;

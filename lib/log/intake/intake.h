@@ -93,6 +93,7 @@ struct sc_intake_result {
 	uint64_t set_aside; /* to bad_fd */
 	uint64_t commits;
 	uint64_t last;      /* offset of the last row appended; 0 = none */
+	bool is_import;     /* mirrored lines had no offsets */
 	bool stopped;       /* by stop_fd */
 	bool output_closed; /* out_fd lost its reader, which stops it unless in_fd is a file */
 };

@@ -1,0 +1,17 @@
+/* cli/rerun.c: see cli/rerun.h. */
+#include "cli/rerun.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+void sc_rerun_advise(uint64_t next_line, struct sc_err *err)
+{
+	char remedy[sizeof(err->whole_next)], command[48] = "";
+
+	snprintf(remedy, sizeof(remedy), "%s", sc_err_advice(err));
+	if (next_line)
+		snprintf(command, sizeof(command), " (tail -n +%" PRIu64 ")", next_line);
+	sc_err_next(err,
+		    "the earlier lines are already stored, so omit them from a second run%s%s%s",
+		    command, remedy[0] ? "; " : "", remedy);
+}
