@@ -2,10 +2,14 @@
 #include "capture/program.h"
 
 #include "base/jsonw.h"
+#include "cli/say.h"
+#include "json/jq/condition.h"
 
 int sc_feed_program_init(struct sc_feed_program *p, const char *source,
 			 const struct sc_bytes *cursor, bool text, struct sc_err *err)
 {
+	int rc;
+
 	*p = (struct sc_feed_program){ .text = text };
 	sc_bytes_init(&p->input, SIZE_MAX / 4);
 	if (cursor && strstr(source, "$cursor")) {
@@ -15,7 +19,10 @@ int sc_feed_program_init(struct sc_feed_program *p, const char *source,
 		    !(source = sc_bytes_str(&p->input)))
 			return sc_err_nomem(err, "cannot compile jq program");
 	}
-	return sc_jq_compile(source, &p->jq, err);
+	rc = sc_jq_compile(source, &p->jq, err);
+	if (rc == 0 && !p->cursor) /* '.id > $cursor' relies on the order of null, at first */
+		sc_jq_watch_comparisons(p->jq, sc_say_loss);
+	return rc;
 }
 
 void sc_feed_program_done(struct sc_feed_program *p)

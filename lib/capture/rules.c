@@ -6,6 +6,7 @@
 #include "base/peer.h"
 #include "capture/capture_internal.h"
 #include "capture/template.h"
+#include "json/jq/condition.h"
 
 #define GREETINGS_MAX 5 /* rows that a feed may send although it accepts nothing */
 #define DAY_MS 86400000
@@ -292,6 +293,8 @@ int sc_feed_rules_init(struct sc_capture *c, struct sc_err *err)
 			if (sc_feed_program_init(&rule->program, kinds[k].sources.items[i],
 						 &c->resume.cursor, c->o->rows.text, err) < 0)
 				return sc_err_on(err, "of", rule->option);
+			if (rule->act == stop || rule->act == reconnect)
+				sc_jq_check_condition(rule->source, sc_say_warning);
 			sc_capture_report_path(c, rule->option, &rule->program);
 		}
 	}

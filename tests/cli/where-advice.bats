@@ -74,3 +74,17 @@ by_sub() { sc-sub "$url/t" --from 1 --until-end --payload --where "$1"; }
 		[[ ${#lines[@]} -eq 2 && -z $stderr ]]
 	done
 }
+
+@test "sc-capture's programs get the same warnings" {
+	capture() { sc-capture --source-cmd 'cat feed' --count 2 "$@"; }
+
+	printf '%s\n' '{"ping":1}' '{"p":99}' '{"p":98}' >feed
+	run -0 capture --map 'select(.p < 100)'
+	[[ $output == *'missing or mistyped'* ]]
+	run -76 capture --exit-on '.p < 0'
+	[[ $output == *'missing or mistyped'* ]]
+	run -76 capture --exit-on '.p = 0'
+	[[ $output == *'has an assignment'* ]]
+	run -0 capture --exit-on '(.p | tonumber?) < 0'
+	[[ $output != *'the filter'* ]]
+}
