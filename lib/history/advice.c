@@ -162,6 +162,12 @@ const char *sc_advice_removed_from_server(const struct sc_selection *rows, uint6
 	return text;
 }
 
+/* Without any range, the reader was only asked for the rows that it has. */
+static enum sc_level omission_level(const struct sc_selection *rows)
+{
+	return rows->range.to_given || rows->range.until_given ? SC_LOSS : SC_NOTICE;
+}
+
 void sc_advise_archived(struct sc_log *log, const struct sc_selection *rows, uint64_t from)
 {
 	struct sc_archive_record record = { .epoch = 0 };
@@ -174,7 +180,7 @@ void sc_advise_archived(struct sc_log *log, const struct sc_selection *rows, uin
 		return;
 	if (sc_archive_record_read(log, &record, NULL) == 0 &&
 	    sc_holdings_only_archived(log, &record, state.floor, &only, NULL) == 0 && only.count)
-		sc_say(SC_NOTICE,
+		sc_say(omission_level(rows),
 		       "%s only in the archive, and such rows are omitted; read them too with "
 		       "--archive %s, or with sc-catchup",
 		       SC_NUMBERED_ARE("offset", only.items[0].first,
@@ -184,9 +190,9 @@ void sc_advise_archived(struct sc_log *log, const struct sc_selection *rows, uin
 	sc_archive_record_done(&record);
 }
 
-void sc_advise_archived_by_server(uint64_t first)
+void sc_advise_archived_by_server(const struct sc_selection *rows, uint64_t first)
 {
-	sc_say(SC_NOTICE,
+	sc_say(omission_level(rows),
 	       "the server's rows begin at offset %" PRIu64
 	       "; to read earlier ones from the archive, add --catch-up",
 	       first);
@@ -213,6 +219,20 @@ const char *sc_advice_unknown_to_server(uint64_t from, char text[SC_ADVICE_TEXT]
 	snprintf(text, SC_ADVICE_TEXT, UNKNOWN_ARCHIVE "; read them with --catch-up --archive",
 		 from);
 	return text;
+}
+
+void sc_advise_offset(struct sc_history *h, uint64_t from, struct sc_err *err)
+{
+	struct sc_archive_record record = { .epoch = 0 };
+	uint64_t first, next;
+
+	if (!from || sc_history_bounds(h, &first, &next, NULL) < 0 || from >= first)
+		return;
+	if (has_unread_archive(h, &record))
+		sc_err_next(err,
+			    "use --archive %s to read the archive, or start at the earliest offset",
+			    SC_WORD(record.url));
+	sc_archive_record_done(&record);
 }
 
 void sc_advise_cursor(struct sc_history *h, const char *cursor, uint64_t saved, struct sc_err *err)

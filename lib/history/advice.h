@@ -50,14 +50,16 @@ const char *sc_advice_removed_from_server(const struct sc_selection *rows, uint6
 /* Reports if ROWS has no start, and begins at FROM only because LOG's archive is not read. */
 void sc_advise_archived(struct sc_log *log, const struct sc_selection *rows, uint64_t from);
 /* The same for a server whose rows begin at FIRST. */
-void sc_advise_archived_by_server(uint64_t first);
+void sc_advise_archived_by_server(const struct sc_selection *rows, uint64_t first);
 
 /* A read wants rows before FROM. Warns, and returns true, if they may be in an archive that the log cannot locate. */
 bool sc_advise_unknown_archive(struct sc_history *history, uint64_t from);
 /* The same for a subscriber whose server reports that. Returns TEXT. */
 const char *sc_advice_unknown_to_server(uint64_t from, char text[SC_ADVICE_TEXT]);
 
-/* Adds the remedies to the refusal ERR, if the rows after SAVED in file CURSOR were removed. */
+/* Adds the remedies to the refusal ERR, if offset FROM was removed. */
+void sc_advise_offset(struct sc_history *history, uint64_t from, struct sc_err *err);
+/* The same for the rows after SAVED, the value of file CURSOR. */
 void sc_advise_cursor(struct sc_history *history, const char *cursor, uint64_t saved, struct sc_err *err);
 
 #endif

@@ -398,9 +398,12 @@ int sc_local_close(struct sc_local *l, int rc, struct sc_err *err)
 	struct sc_history *history = l->replay.count ? l->replay.sources->history : NULL;
 	uint64_t saved;
 
-	if (rc == SC_E_REFUSED && err->cause == SC_CAUSE_NONE && history && cursor_of(l) &&
-	    sc_cursor_value(cursor_of(l), &saved))
-		sc_advise_cursor(history, l->options->cursor, saved, err);
+	if (rc == SC_E_REFUSED && err->cause == SC_CAUSE_NONE && history) {
+		if (cursor_of(l) && sc_cursor_value(cursor_of(l), &saved))
+			sc_advise_cursor(history, l->options->cursor, saved, err);
+		else if (l->replay.count == 1)
+			sc_advise_offset(history, l->rows->range.from, err);
+	}
 	if (l->run.started_us)
 		end_run(l, rc, err);
 	else if (l->options && l->options->name && sc_delivery_start_failed(rc) &&

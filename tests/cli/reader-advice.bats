@@ -53,6 +53,9 @@ situations() {
 		ranged;prices;--cursor c --last 1;0 2 3 4;loud;the cursor overrides --last: resuming at offset 2
 		ranged;aged;--cursor c;79;always;@(--archive file://*/A/aged|--catch-up)
 		read sub;aged;--from earliest;0 3;loud;@(--archive file://*/A/aged|--catch-up)
+		read sub;aged;--until 2020-01-04;0 3;always;@(--archive file://*/A/aged|--catch-up)
+		ranged;aged;--from 2;79;always;@(--archive file://*/A/aged|--catch-up)
+		tail;aged;-n +2;79;always;--archive file://*/A/aged
 		tail;aged;-n +1;0 3;loud;--archive file://*/A/aged
 	END
 }
@@ -107,7 +110,7 @@ check_reader() {
 }
 
 @test "the advised archive has the removed rows" {
-	for start in --last=2 --since=2020-01-02 --cursor=c; do
+	for start in --last=2 --since=2020-01-02 --from=2 --cursor=c; do
 		echo 1 >c
 		run --separate-stderr sc-log read aged "$start"
 		[[ $stderr =~ use\ (--archive .*)\ to\ (read|include) ]]

@@ -28,7 +28,7 @@ void sc_start_explain(const struct sc_start *s, const struct sc_greeting *g)
 	const struct sc_session_options *o = &s->o->session;
 	const struct sc_selection *rows = &s->o->selection;
 	struct sc_cursor *cursor = s->cursor;
-	bool is_earliest = o->has_offset ? !o->offset : o->has_fallback && !o->fallback;
+	bool is_earliest = g->has_replay && !sc_session_resume(s->session);
 	bool has_start = s->o->has_start || o->has_fallback || sc_session_explicit(s->session);
 	char text[SC_ADVICE_TEXT];
 
@@ -37,14 +37,13 @@ void sc_start_explain(const struct sc_start *s, const struct sc_greeting *g)
 	if (!g->durable || !s->o->events.say || rows->last || rows->range.since_given ||
 	    (cursor && sc_cursor_exists(cursor) && !o->has_offset))
 		return;
-	if (!has_start && cursor && o->until_end && g->end_offset > 1)
+	if (!has_start && !is_earliest && cursor && o->until_end && g->end_offset > 1)
 		s->o->events.say(
 			SC_NOTICE, NULL,
 			"a new cursor starts after the existing rows; to read them, remove "
 			"it and add --start earliest");
-	if (is_earliest && !o->rounds && g->has_replay && g->replay_first > 1 &&
-	    g->sc_archive.len && !g->sc_last)
-		sc_advise_archived_by_server(g->replay_first);
+	if (is_earliest && !o->rounds && g->replay_first > 1 && g->sc_archive.len && !g->sc_last)
+		sc_advise_archived_by_server(rows, g->replay_first);
 }
 
 int sc_start_advise(const struct sc_start *s, const struct sc_client_ended *ended,
