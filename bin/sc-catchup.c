@@ -120,8 +120,7 @@ static int open_history(const struct opts *o, const char *operand, bool is_first
 	rc = sc_history_open(place, archive, settings, &source->history, err);
 	/* Creating a log would not help; other hints, such as finishing a restore, do. */
 	if (rc == SC_E_NOLOG && o->consumer.exec.command && !is_first)
-		sc_err_next(err,
-			    "if that is a part of the --exec command, quote the whole command");
+		sc_err_next(err, SC_EXEC_QUOTE_ADVICE);
 	else if (rc == SC_E_NOLOG && sc_err_has_cause(err, SC_CAUSE_NO_LOG))
 		sc_err_next(err, "specify a log's directory, or its archive as DIR/NAME or "
 				 "s3://BUCKET/PREFIX/NAME");

@@ -30,6 +30,7 @@ agrees() {
 	"$@" --where "def f: $program; f" >want 2>&1 || echo "status $?" >>want
 	"$@" --where "$program" >got 2>&1 || echo "status $?" >>got
 	sed -Ei 's/ [0-9T:.-]+Z / /' want got # the times of warnings
+	sed -i '/missing or mistyped value/d' got # libjq does not notice it
 	diff want got
 }
 
