@@ -75,8 +75,9 @@ int run_pub(const void *given, char *const *operands, struct sc_err *err)
 		rc = sc_hub_publish(&o.hub, single ? &msg : NULL, &result, err);
 		rc = report_result(rc, &result, err);
 		if (rc != 0 && !single && !result.signo && result.acked > result.unrouted)
-			sc_say(SC_WARNING, "the other messages are already published, so omit them "
-					   "from a second run");
+			sc_say(SC_WARNING,
+			       "the accepted messages are already published, so omit them "
+			       "from a second run");
 		sc_say(SC_INFO,
 		       "%llu messages, %llu acknowledged, %llu of them reached no endpoint",
 		       (unsigned long long)result.sent, (unsigned long long)result.acked,

@@ -116,7 +116,7 @@ reports() {
 	queue 100
 	sc-node ctl subscribe dead ticks
 	run -1 sc-node pub < <(printf '["ticks","x","%08000d"]\n' {1..30})
-	[[ $output == *"endpoint 'dead' has the largest queue"*'(--max-memory) (limit)' ]]
+	[[ $output == *"endpoint 'dead' has the largest queue"*'(--max-memory) (limit)'*'already published'* ]]
 	reports memory critical "endpoint 'dead' has the largest queue"
 	run -1 grep dead health # which needs no token
 	sc-node ctl unsubscribe dead '*'

@@ -12,7 +12,7 @@ import sys
 from collections.abc import Iterator
 from pathlib import Path
 
-sys.path[:0] = [os.path.dirname(__file__), os.path.join(os.path.dirname(__file__), "..", "lib")]
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "lib"))
 import guide
 from lab import LIMIT_S, ROOT, Lab, Program, Skip, check, environment, good, read_ready, run, until
 
