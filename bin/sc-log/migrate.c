@@ -244,6 +244,8 @@ int run_migrate(const void *given, char *const *operands, struct sc_err *err)
 		rc = sc_log_open(operands[0], m.dry ? SC_LOG_READ : SC_LOG_APPEND, &log, err);
 	if (rc == 0 && schema)
 		rc = keep_strings(log, &schema, err);
+	if (rc == 0 && !retention_warn(&o->keep, log, o->dry_run))
+		rc = sc_err_set(err, SC_E_TIMEOUT, "cannot migrate", "it was interrupted");
 	m.message_max = o->message_max;
 	m.schema = schema ? sc_schema_text(schema) : SC_SPAN("");
 	if (rc == 0) {
@@ -257,7 +259,7 @@ int run_migrate(const void *given, char *const *operands, struct sc_err *err)
 	if (rc == 0 && (!o->common.quiet || o->common.json))
 		report(&changes, &done, o);
 	if (rc == 0)
-		retention_confirm(&o->keep, &m.retention);
+		retention_confirm(&m.retention);
 	if (rc == 0 && changes.rc < 0)
 		rc = sc_err_nomem(err, "cannot list all changes");
 	sc_replication_close(replication);

@@ -1,8 +1,12 @@
 /* retention.c: the --keep options of create and migrate, and the limits that a log records as text. */
 #include <inttypes.h>
+#include <unistd.h>
 
+#include "archive/compare/holdings.h"
 #include "base/parse.h"
-#include "log/seal/seal.h"
+#include "base/sys.h"
+#include "cli/stop.h"
+#include "log/seal/doubt.h"
 #include "sc-log.h"
 
 /* ROWS is the value of --keep-rows, or NULL. */
@@ -73,40 +77,60 @@ void retention_words(const struct sc_retention *retention, size_t tier,
 	sc_bytes_putc(&text, 0);
 }
 
-void retention_confirm(const struct retention_opts *o, const struct sc_retention *change)
+void retention_confirm(const struct sc_retention *change)
 {
 	char words[RETENTION_WORDS_SIZE];
-	struct sc_err warning;
 
 	for (size_t i = 0; i < SC_RETAIN_TIERS; i++) {
 		retention_words(change, i, words);
 		if (change->tiers[i].keep.age_us || change->tiers[i].keep.bytes)
 			sc_say(SC_NOTICE, "%s", words);
 	}
-	if (sc_keep_doubt_archive(&o->archive, true, &warning))
-		sc_say_warning(&warning);
 }
 
-static void print_limit(const char *flag, enum sc_opt_kind kind, int64_t value)
+/* The archive is not opened, so the rows that only it has count as old. */
+static bool may_lose_old_rows(struct sc_log *log, int tier, const struct sc_keep *keep,
+			      const struct sc_archive_status *archive)
 {
-	char text[32];
+	const bool is_local = tier == SC_RETAIN_LOCAL;
+	struct sc_log_state state;
 
-	sc_opt_value_text(kind, value, text);
-	if (value) /* these options require a unit */
-		printf(" %s %s%s", flag, text, kind == SC_OPT_SIZE && value % 1024 ? "B" : "");
+	if (sc_log_state(log, &state, NULL) < 0 || (!is_local && !archive->has_archive))
+		return false;
+	if (!keep->age_us && (is_local ? state.bytes : archive->bytes) <= keep->bytes)
+		return false;
+	return (state.rows && state.first_us < sc_wall_us() - SC_DOUBT_AGE_US) ||
+	       (!is_local && state.rows_before);
+}
+
+bool retention_warn(const struct retention_opts *o, struct sc_log *log, bool dry)
+{
+	const struct sc_opt_list *lists[SC_RETAIN_TIERS] = { &o->local, &o->archive };
+
+	for (int tier = 0; tier < SC_RETAIN_TIERS; tier++) {
+		struct sc_archive_status archive = { .has_archive = false };
+		struct sc_doubt doubt;
+
+		if (!sc_doubt_find(lists[tier], tier, true, &doubt))
+			continue;
+		if (log)
+			(void)sc_archive_status(log, &archive, NULL);
+		if (tier == SC_RETAIN_LOCAL && archive.has_archive)
+			continue;
+		sc_say_warning(&doubt.warning);
+		/* A running sc-seal applies the limit as soon as it is recorded. */
+		if (log && !dry && isatty(STDERR_FILENO) &&
+		    may_lose_old_rows(log, tier, &doubt.keep, &archive))
+			sc_doubt_pause(&doubt, tier, sc_log_path(log));
+		if (sc_stop_signal())
+			return false;
+	}
+	return true;
 }
 
 void retention_print(const struct sc_retention *retention)
 {
-	static const char *const flags[SC_RETAIN_TIERS] = { "--keep-local", "--keep-archive" };
-
-	for (size_t i = 0; i < SC_RETAIN_TIERS; i++) {
-		const struct sc_keep *keep = &retention->tiers[i].keep;
-
-		if (retention->tiers[i].recorded && !keep->age_us && !keep->bytes && !keep->rows)
-			printf(" %s forever", flags[i]);
-		print_limit(flags[i], SC_OPT_DURATION, keep->age_us / 1000);
-		print_limit(flags[i], SC_OPT_SIZE, (int64_t)keep->bytes);
-		print_limit("--keep-rows", SC_OPT_NUMBER, (int64_t)keep->rows);
-	}
+	for (int tier = 0; tier < SC_RETAIN_TIERS; tier++)
+		if (retention->tiers[tier].recorded)
+			printf(" %s", SC_KEEP_TEXT(&retention->tiers[tier].keep, tier));
 }

@@ -236,13 +236,17 @@ static void show_phase(const struct sc_round *r, const char *name)
 static int report_round(const struct sc_round *r, const struct sc_err *failure, struct sc_err *err)
 {
 	const struct work *w = r->arg;
+	const struct sc_round_ships ships = r->target->ships; /* a JSON report resets them */
 	int rc;
 
 	sc_meter_end();
+	if (failure && r->target->log && sc_log_no_space(failure))
+		limits_report_ignored(r, true);
 	report_summary(r, !failure);
 	rc = w->o->supervisor ? 0 : report_print(r, w->o->common.json, failure, err);
 	if (!failure)
 		report_waiting(r);
+	summary_print(r, &ships, !failure);
 	return rc;
 }
 
@@ -362,7 +366,6 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 					.operands = operands } };
 	struct sc_schedule *s = &w.schedule;
 	char url[SC_STORE_URL_SIZE], sort_by[SC_TABLES_SORT_SIZE];
-	struct sc_err warning;
 	int rc = o->table_worker ? sc_upkeep_worker_main(operands[0], err) : check(o, err);
 
 	if (rc == 0)
@@ -382,8 +385,8 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 		rc = supervised_begin((pid_t)o->supervisor, &o->round, &o->table, err);
 	if (o->check_options)
 		return rc;
-	if (rc == 0 && sc_keep_doubt_archive(&o->keep_archive, false, &warning))
-		sc_say_warning(&warning);
+	if (rc == 0)
+		limits_init(&w, &o->keep_local, &o->keep_archive);
 	if (rc == 0)
 		rc = sc_stop_begin(STOP_GRACE_MS,
 				   SC_STOP_RESTART | (o->round.watch ? SC_STOP_HUP_WAKES : 0), err);
@@ -431,6 +434,6 @@ SC_PROGRAM("sc-seal",
 	   "compress, archive and expire the rows of logs, and maintain their Iceberg tables",
 	   "Seals each LOG's finished journals into segments: checksummed files that zstd can "
 	   "read. Also compacts and archives segments and applies retention limits. The log stays "
-	   "readable and writable. Prints nothing on success, which suits cron. "
+	   "readable and writable. Under cron, it prints nothing on success. "
 	   "LOG may be a directory of logs.",
 	   "LOG...", 1, -1, struct opts, options, run, examples, statuses)

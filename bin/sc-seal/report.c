@@ -297,6 +297,8 @@ const struct sc_schedule_hooks report_hooks = {
 	.retyped = report_retypes,
 	.failed = report_failure,
 	.retrying = report_retry,
+	.round.limits_read = limits_review,
+	.round.endangered = limits_pause,
 	.round.progress = show_progress,
 	.round.step = report_say,
 	.round.archive_opened = report_late,
@@ -372,16 +374,46 @@ void report_waiting(const struct sc_round *r)
 		       archive.unarchived_rows == 1 ? "row waits" : "rows wait");
 }
 
+static const struct {
+	const char *key, *verb, *past, *object;
+} side_actions[SC_SIDES_ACTS] = {
+	[SC_SIDES_OUTAGES] = { "outages_copied", "copy", "copied",
+			       "the record of outages to the archive" },
+	[SC_SIDES_REFUSED] = { "refused_copied", "copy", "copied",
+			       "set-aside messages to the archive" },
+	[SC_SIDES_REFUSED_DELETED] = { "refused_deleted", "delete", "deleted",
+				       "set-aside messages from the archive" },
+};
+
+static bool has_changed_sides(const struct sc_round *r)
+{
+	for (int act = 0; act < SC_SIDES_ACTS; act++)
+		if (r->sides.done[act])
+			return true;
+	return false;
+}
+
 void report_summary(const struct sc_round *r, bool ok)
 {
+	/* Scripts parse the standard output of a dry run, so these go to standard error. */
+	const bool dry = r->o->dry_run;
+	const enum sc_level level = dry ? SC_NOTICE : SC_INFO;
+
+	for (int act = 0; act < SC_SIDES_ACTS; act++)
+		if (r->sides.done[act])
+			sc_say(level, "log '%s': %s%s %s", r->target->path, dry ? "would " : "",
+			       dry ? side_actions[act].verb : side_actions[act].past,
+			       side_actions[act].object);
 	if (r->shared && r->target->log)
 		sc_say(SC_INFO, "log '%s': the %s on %s uploads to archive '%s'", r->target->path,
 		       sc_log_store(r->target->log) ? "replica" : "original", r->view.host,
 		       r->view.url);
 	if (r->leftovers)
-		sc_say(SC_INFO, "log '%s': removed %llu file%s left by an interrupted run",
-		       r->target->path, (ull)r->leftovers, plural(r->leftovers));
-	if (r->o->dry_run && r->count == 0 && !sc_schedule_entry_of(r)->table_changed && ok)
+		sc_say(level, "log '%s': %s %llu file%s left by an interrupted run",
+		       r->target->path, dry ? "would remove" : "removed", (ull)r->leftovers,
+		       plural(r->leftovers));
+	if (r->o->dry_run && r->count == 0 && !r->leftovers && !has_changed_sides(r) &&
+	    !sc_schedule_entry_of(r)->table_changed && ok)
 		sc_say(SC_NOTICE, "log '%s': nothing to do", r->target->path);
 	else if (r->count)
 		sc_say(SC_DEBUG, "log '%s': %lld ms, appends waited for %lld us at most",
@@ -545,6 +577,9 @@ static void put_archive(const struct sc_round *r, struct sc_jsonw *w)
 	put_acts(r, SC_ROUND_SKIPPED, "gaps", w);
 	put_shipped(r, w);
 	sc_jsonw_u64(w, "late", state.late);
+	for (int act = 0; act < SC_SIDES_ACTS; act++)
+		if (r->sides.done[act])
+			sc_jsonw_bool(w, side_actions[act].key, true);
 }
 
 static void put_json(const struct sc_round *r, const struct sc_err *err, struct sc_jsonw *w)
@@ -585,22 +620,29 @@ static bool is_told(const struct sc_round *r, const struct sc_err *err)
 	       sc_schedule_entry_of(r)->table_changed || err;
 }
 
+static void print_plan(const struct sc_round *r)
+{
+	const char *path = r->target->path;
+	char text[WORDS_MAX];
+
+	for (size_t i = 0; i < r->count; i++) {
+		words(r, &r->done[i], text);
+		printf("%s: %s\n", path, text);
+	}
+	put_table_steps(sc_schedule_entry_of(r), NULL);
+}
+
 int report_print(const struct sc_round *r, bool json, const struct sc_err *err,
 		 struct sc_err *ret_err)
 {
 	struct sc_jsonw w = sc_jsonw_file(stdout);
-	char text[WORDS_MAX];
 
 	if (json ? !is_told(r, err) : !r->o->dry_run)
 		return 0;
 	if (json)
 		put_json(r, err, &w);
-	for (size_t i = 0; !json && i < r->count; i++) {
-		words(r, &r->done[i], text);
-		printf("%s: %s\n", r->target->path, text);
-	}
-	if (!json)
-		put_table_steps(sc_schedule_entry_of(r), NULL);
+	else
+		print_plan(r);
 	if (fflush(stdout) != 0 || ferror(stdout))
 		return sc_err_sys(ret_err, SC_E_IO, errno, "cannot write the report");
 	return 0;

@@ -3,6 +3,7 @@
 #define SC_SEAL_PROGRAM_H
 
 #include "cli/meter.h"
+#include "log/seal/doubt.h"
 #include "maintain/schedule.h"
 #include "net/http/metrics_file.h"
 
@@ -16,12 +17,17 @@ struct work {
 	const struct opts *o;
 	struct sc_schedule schedule;
 	struct sc_metrics_file metrics;
+	struct limit_guard {
+		struct sc_doubt doubt;
+		bool warned, paused;
+	} guards[SC_RETAIN_TIERS];
 };
 
 /* The data of a schedule's entry. */
 struct log_data {
 	struct sample { bool known; uint64_t value; } samples[METRIC_COUNT];
 	bool noted_archive; /* a watcher has reported that it does not update it */
+	bool noted_ignored[SC_RETAIN_TIERS]; /* the same for limits that the log overrides */
 	bool is_reported;
 	char reported[1024]; /* the error that sc-serve has */
 };
@@ -35,6 +41,16 @@ int report_print(const struct sc_round *r, bool json, const struct sc_err *err, 
 void report_summary(const struct sc_round *r, bool ok);
 void report_waiting(const struct sc_round *r); /* the rows that a single run has left */
 void report_retry(const struct sc_err *err);
+
+/* summary.c */
+/* Only at a terminal; a watcher reports only deletions. */
+void summary_print(const struct sc_round *r, const struct sc_round_ships *ships, bool ok);
+
+/* limits.c */
+void limits_init(struct work *w, const struct sc_opt_list *local, const struct sc_opt_list *archive);
+void limits_review(const struct sc_round *r);
+void limits_report_ignored(const struct sc_round *r, bool disk_is_full);
+void limits_pause(const struct sc_round *r, int tier);
 
 /* supervised.c */
 int supervised_begin(pid_t supervisor, const struct sc_round_options *round,

@@ -3,10 +3,10 @@
 #include <sys/statvfs.h>
 
 #include "health/exam_internal.h"
+#include "health/space.h"
 
 #define FULL_BYTES (256U << 10) /* some file systems refuse writes before their last block */
-#define LOW_BYTES (1U << 30)    /* and below a twentieth of the disk */
-#define LOW_INODES 10000        /* likewise */
+#define LOW_INODES 10000        /* and below a twentieth of all */
 
 static void examine_space(struct sc_exam *e, const struct statvfs *disk, const char *which,
 			  uint64_t full_bytes)
@@ -18,7 +18,7 @@ static void examine_space(struct sc_exam *e, const struct statvfs *disk, const c
 		return;
 	if (free_bytes < full_bytes)
 		sc_exam_add(e, SC_FOUND_DISK, "%s is full, free some space", which);
-	if (free_bytes < MIN(bytes / 20, LOW_BYTES))
+	if (sc_space_is_low(disk))
 		sc_exam_add(e, SC_FOUND_DISK, "%s is nearly full, free some space", which);
 	if (disk->f_favail < MIN(disk->f_files / 20, LOW_INODES))
 		sc_exam_add(e, SC_FOUND_DISK, "%s is running out of inodes, delete some files",

@@ -196,6 +196,34 @@ static int forget_given_up(struct sc_round *r, struct sc_offsets rows, struct sc
 	return rc;
 }
 
+static bool is_repair_listed(const struct sc_round *r, uint64_t offset)
+{
+	for (const struct sc_round_step *d = r->done; d < r->done + r->count; d++)
+		if (d->act == SC_ROUND_REPAIRED && d->segment.first <= offset &&
+		    offset <= d->segment.last)
+			return true;
+	return false;
+}
+
+/* A dry run expects the archive's copy of these damaged ROWS to be intact. */
+static int foresee_repair(struct sc_round *r, struct sc_offsets rows, struct sc_err *err)
+{
+	struct sc_damage *damage = &r->target->damage;
+	struct sc_archive_state state = { .last_offset = 0 };
+	struct sc_archiver *archiver = NULL;
+	struct sc_err ignored; /* the archive step reports it */
+
+	if (is_repair_listed(r, rows.first) ||
+	    sc_damage_tolerates(damage, SC_RETAIN_LOCAL, rows.first, rows.next))
+		return 0;
+	if (sc_round_open_archive(r, &archiver, &ignored) == 0 && archiver)
+		state = sc_archive_state(sc_archive_of(archiver));
+	if (rows.first < state.first_offset || rows.next - 1 > state.last_offset)
+		return sc_ranges_add(&damage->found[SC_RETAIN_LOCAL], rows.first, rows.next, err);
+	note_repair(r, NULL, rows.first, rows.next - 1);
+	return 0;
+}
+
 /* Verifies the local file at OFFSET, and repairs it. 1 if it was repaired. */
 static int heal_file(struct sc_round *r, uint64_t offset, uint64_t *ret_next, uint64_t *ret_bytes,
 		     struct sc_err *err)
@@ -209,6 +237,10 @@ static int heal_file(struct sc_round *r, uint64_t offset, uint64_t *ret_next, ui
 	rc = sc_repair_verify(r->target->log, offset, ret_next, ret_bytes, &why);
 	if (rc == SC_E_DATA && sc_ranges_overlap(known, *ret_next - 1, *ret_next))
 		return 0;
+	if (rc == SC_E_DATA && r->o->dry_run)
+		return why.first ? foresee_repair(r, (struct sc_offsets){ why.first, why.last + 1 },
+						  err)
+				 : 0;
 	if (rc == SC_E_DATA) {
 		const bool is_hole = *ret_bytes == 0;
 		const struct sc_offsets rows = { why.first, is_hole ? why.last + 1 : *ret_next };
@@ -377,6 +409,8 @@ static int accept_local(struct sc_round *r, struct sc_err *err)
 
 	if (!r->target->damage.found[SC_RETAIN_LOCAL].count || r->archive_err.code)
 		return 0;
+	if (r->o->dry_run)
+		return accept(r, SC_RETAIN_LOCAL, err);
 	r->gave_up_file = true;
 	rc = sc_log_reindex(r->target->path, err); /* so that sealing and retention pass them */
 	if (rc >= 0)
@@ -388,10 +422,10 @@ int sc_heal_log(struct sc_round *r, struct sc_err *err)
 {
 	int rc;
 
-	if (!heals(r))
+	if (r->local)
 		return 0;
 	rc = read_record(r, err);
-	if (rc == 0)
+	if (rc == 0 && !r->o->dry_run)
 		rc = sc_settings_repair(r->target->log, err);
 	if (rc == 1)
 		note_repair(r, SC_LOG_SETTINGS " or its copy", 0, 0);
@@ -436,7 +470,7 @@ int sc_heal_scrub_archive(struct sc_round *r, struct sc_archive *archive,
 	bool scrubs;
 	int rc = 0;
 
-	if (!heals(r))
+	if (r->local)
 		return 0;
 	state = sc_archive_state(archive);
 	/* The owner scrubs for all copies of the log. */
@@ -509,6 +543,23 @@ static int accept_unexplained(const struct sc_log *log, struct sc_err *err)
 	return rc;
 }
 
+/* Brings the log's own records up to date with the archive. */
+static int update_records(struct sc_round *r, struct sc_archive *archive, struct sc_err *err)
+{
+	struct sc_damage *damage = &r->target->damage;
+	int rc = 0;
+
+	if (r->shared && (r->o->scrub_ms == 0 || damage->found[SC_RETAIN_ARCHIVE].count))
+		rc = sc_archive_losses_learn(archive, err);
+	if (rc >= 0 && sc_round_accepts_loss(r))
+		rc = accept_unexplained(r->target->log, err);
+	if (rc >= 0 && r->o->scrub_ms == 0)
+		rc = repair_table_record(r, archive, err);
+	if (rc >= 0 && may_have_news(r))
+		rc = sc_archive_losses_revisit(archive, damage, err);
+	return rc;
+}
+
 int sc_heal_settle_archive(struct sc_round *r, struct sc_archiver *archiver,
 			   const struct sc_archive_options *options, struct sc_err *err)
 {
@@ -517,18 +568,14 @@ int sc_heal_settle_archive(struct sc_round *r, struct sc_archiver *archiver,
 	bool begins_pass = r->scrubbed[SC_RETAIN_ARCHIVE].first == 1;
 	int rc = 0;
 
-	if (!heals(r) || sc_round_stopped(r))
+	if (r->local || sc_round_stopped(r) || (r->o->dry_run && r->shared))
 		return 0;
 	if (!r->shared && (is_free(sc_archive_of(archiver)) || r->o->check_archive || begins_pass))
 		rc = sc_archive_verify_settings(archiver, err);
-	if (r->shared && (r->o->scrub_ms == 0 || found->count))
-		rc = sc_archive_losses_learn(sc_archive_of(archiver), err);
-	if (rc >= 0 && sc_round_accepts_loss(r))
-		rc = accept_unexplained(r->target->log, err);
-	if (rc >= 0 && r->o->scrub_ms == 0)
-		rc = repair_table_record(r, sc_archive_of(archiver), err);
-	if (rc >= 0 && may_have_news(r))
-		rc = sc_archive_losses_revisit(sc_archive_of(archiver), damage, err);
+	if (r->o->dry_run) /* the archive may not exist yet */
+		rc = 0;
+	else if (rc >= 0)
+		rc = update_records(r, sc_archive_of(archiver), err);
 	if (rc < 0)
 		return rc;
 	found->count = 0;

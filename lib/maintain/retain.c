@@ -8,6 +8,7 @@
 #include "base/advice.h"
 #include "base/plural.h"
 #include "base/sys.h"
+#include "log/seal/doubt.h"
 #include "log/seal/table_record.h"
 #include "log/segments.h"
 #include "log/times.h"
@@ -145,11 +146,6 @@ static int is_latest(void *arg, struct sc_err *err)
 	return sc_replication_has_latest_settings(r->target->log, &r->o->store, err);
 }
 
-static bool has_limit(const struct sc_keep *keep)
-{
-	return keep->age_us || keep->bytes || keep->rows;
-}
-
 /* Of a backup. Recording a local limit there removes the mark. */
 static bool has_inherited_limit(const struct sc_log *log)
 {
@@ -171,8 +167,8 @@ int sc_round_read_limits(struct sc_round *r, struct sc_err *err)
 	r->keep = less_table(r->limits.keep[SC_RETAIN_LOCAL], &record.local);
 	r->keep_archive = less_table(r->limits.keep[SC_RETAIN_ARCHIVE], &record.archive);
 	r->is_backup = sc_log_is_backup(r->target->log);
-	r->is_limited_backup = r->is_backup && has_limit(&r->keep);
-	r->spares_backup = r->is_limited_backup && !has_limit(&r->o->keep) &&
+	r->is_limited_backup = r->is_backup && sc_keep_has_limit(&r->keep);
+	r->spares_backup = r->is_limited_backup && !sc_keep_has_limit(&r->o->keep) &&
 			   has_inherited_limit(r->target->log);
 	if (r->spares_backup)
 		r->keep = (struct sc_keep){ .age_us = 0 };
@@ -269,6 +265,20 @@ static int make_plan(struct sc_round *r, struct plan *p, struct sc_err *err)
 	return rc;
 }
 
+/* Whether a doubted limit takes part in deleting old last copies. */
+static bool endangers_rows(const struct sc_round *r, const struct plan *p)
+{
+	const struct sc_round_segments *l = &p->list;
+	const size_t due = sc_keep_drop(&r->o->doubted[SC_RETAIN_LOCAL], l->items, l->count,
+					r->now_us);
+
+	for (size_t i = 0; i < MIN(due, p->count); i++)
+		if (l->items[i].first_us < r->now_us - SC_DOUBT_AGE_US &&
+		    sc_gate_first_last_copy(&p->removal, l->items[i].first) <= l->items[i].last)
+			return true;
+	return false;
+}
+
 static int carry_out(struct sc_round *r, struct plan *p, struct sc_err *err)
 {
 	uint64_t next = p->removal.first;
@@ -349,6 +359,8 @@ int sc_round_retain(struct sc_round *r, struct sc_err *err)
 		free(l->items);
 		return rc;
 	}
+	if (endangers_rows(r, &p) && !sc_round_stopped(r))
+		r->hooks->endangered(r, SC_RETAIN_LOCAL);
 	if (r->hooks->table && !sc_round_stopped(r)) {
 		r->floor = p.count ? l->items[p.count - 1].next : 0;
 		r->sealed_next = l->count ? l->items[l->count - 1].last + 1 : 0;
@@ -417,22 +429,49 @@ static bool may_stay_unsealed(const struct sc_log *log)
 	return !sc_log_store(log) && access(tables, F_OK) < 0;
 }
 
+/* Adds the command that moves rows to an archive, until half of the log's BYTES remain. */
+static void advise_archive(const struct sc_round *r, bool has_archive, uint64_t bytes,
+			   struct sc_bytes *advice)
+{
+	const char *path = SC_WORD(r->target->path);
+	const uint64_t keep_kib = MAX(bytes / 2 / 1024, 1);
+
+	sc_bytes_putf(advice,
+		      "to lose no row, move the oldest to %s: sc-seal %s --archive DIR --ship "
+		      "--keep-local %" PRIu64 "%s; or ",
+		      has_archive ? "the log's archive" : "another disk", path,
+		      keep_kib < 1024 ? keep_kib : keep_kib / 1024,
+		      keep_kib < 1024 ? "KiB" : "MiB");
+}
+
 bool sc_round_make_room(struct sc_round *r, struct sc_err *full)
 {
 	struct sc_log *log = r->target->log;
 	struct sc_archive_status status;
 	struct sc_log_state state;
+	struct sc_log_usage usage;
 	struct sc_sealed journal;
 	struct sc_err ignored;
+	char text[sizeof(full->whole_next) / 2];
+	struct sc_bytes advice = sc_bytes_fixed(text, sizeof(text));
 
-	if (sc_log_state(log, &state, &ignored) < 0 || state.segments ||
-	    sc_seal_oldest_journal(r->target->seal, &journal, &ignored) != 1 ||
+	if (sc_log_state(log, &state, &ignored) < 0 ||
 	    sc_archive_status(log, &status, &ignored) < 0)
+		return false;
+	if (!r->o->ship_given && (state.segments || may_stay_unsealed(log)) &&
+	    sc_log_usage(log, &usage, &ignored) == 0)
+		advise_archive(r, status.has_archive,
+			       state.segments ? usage.segment_bytes : state.bytes, &advice);
+	if (state.segments && advice.len && !sc_keep_has_limit(&r->keep))
+		sc_err_next(full, "%.*sfree some disk space and retry", (int)advice.len, text);
+	if (state.segments || sc_seal_oldest_journal(r->target->seal, &journal, &ignored) != 1)
 		return false;
 	if (r->o->ship_given && !r->o->starts_table && may_stay_unsealed(log) &&
 	    evict_journal(r, &journal, &state))
 		return true;
-	sc_err_next(full, "free some disk space and retry; or %s: sc-log trim %s --before %" PRIu64,
+	sc_err_next(full,
+		    "%.*sfree some disk space and retry; or %s: sc-log trim %s --before %" PRIu64,
+		    (int)advice.len, text,
 		    status.has_archive || r->o->archive
 			    ? "once sc-seal --archive --ship has copied the oldest rows, delete "
 			      "them here, which loses none"

@@ -320,6 +320,8 @@ static int run_steps(struct sc_round *r, struct sc_err *err)
 	int rc = sc_round_read_limits(r, err);
 	int watch_fd;
 
+	if (rc == 0 && r->hooks->limits_read)
+		r->hooks->limits_read(r);
 	read_clock(r);
 	if (r->o->ship_given && r->o->watch && !r->local)
 		(void)sc_round_open_archive(r, &archiver, &now); /* reported when its turn comes */

@@ -16,6 +16,7 @@
 
 #include "archive/owner/gate.h"
 #include "archive/compare/holdings.h"
+#include "archive/side/refused.h"
 #include "log/seal/damage.h"
 #include "log/seal/jump.h"
 #include "table/upkeep/upkeep.h"
@@ -30,6 +31,7 @@ struct sc_round_options {
 	int64_t scrub_ms; /* -1: none; 0: everything, now */
 	bool scrub_given; /* it applies to S3 too */
 	struct sc_keep keep, keep_archive;
+	struct sc_keep doubted[SC_RETAIN_TIERS]; /* those of them that call the hook `endangered` */
 	const char *archive;            /* NULL: the one that the log records, if any */
 	struct sc_store_settings store; /* its stop callback also ends the round */
 };
@@ -85,7 +87,7 @@ struct sc_round_step {
 };
 
 struct sc_round;
-/* How a round reports while it runs. All but the last are required. */
+/* How a round reports while it runs. All but the last three are required. */
 struct sc_round_hooks {
 	void (*phase)(const struct sc_round *r, const char *name); /* NULL: it has ended */
 	void (*progress)(const struct sc_round *r, uint64_t done, uint64_t total);
@@ -93,6 +95,9 @@ struct sc_round_hooks {
 	void (*archive_opened)(const struct sc_round *r);
 	void (*later_error)(const struct sc_err *err); /* after the one that the round returns */
 	void (*ship_failed)(const struct sc_round *r, const struct sc_err *err); /* it will be retried */
+	void (*limits_read)(const struct sc_round *r); /* before the first step */
+	/* A doubted limit is about to delete last copies that are over a day old. A stop request saves them. */
+	void (*endangered)(const struct sc_round *r, int tier);
 	/* After the upload and before local retention; uploaded, floor and sealed_next are set. */
 	void (*table)(const struct sc_round *r);
 };
@@ -142,6 +147,7 @@ struct sc_round {
 	bool held_foreseen;       /* some of them are not made yet */
 	struct sc_log_state state; /* afterwards */
 	struct sc_seal_report report;
+	struct sc_sides_report sides;
 	uint64_t leftovers;
 };
 /*

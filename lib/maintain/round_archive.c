@@ -1,11 +1,16 @@
 /* round_archive.c: the steps of a round that use the archive: opening it, uploads, expiry, shipping. */
 #include <stdlib.h>
+#include <sys/param.h>
+#include <unistd.h>
 
 #include "archive/compare/losses.h"
 #include "archive/owner/verify.h"
 #include "archive/side/refused.h"
 #include "base/clock.h"
 #include "log/replica/status.h"
+#include "log/report/outages.h"
+#include "log/report/side.h"
+#include "log/seal/doubt.h"
 #include "maintain/round_internal.h"
 
 #define ATTEMPTS 4 /* each repair may expose an object or a file that needs another */
@@ -100,6 +105,15 @@ bool sc_round_has_unshipped(const struct sc_round_target *t)
 	       (sc_log_state(t->log, &state, NULL) < 0 || state.next_offset != t->shipped_next);
 }
 
+static bool is_loss_listed(const struct sc_round *r, const struct sc_archive_step *step)
+{
+	for (size_t i = 0; i < r->count; i++)
+		if (r->done[i].act == SC_ROUND_LOST && r->done[i].segment.first == step->first &&
+		    r->done[i].segment.last == step->last)
+			return true;
+	return false;
+}
+
 static void on_archive_step(void *arg, const struct sc_archive_step *step)
 {
 	static const int acts[] = {
@@ -122,6 +136,8 @@ static void on_archive_step(void *arg, const struct sc_archive_step *step)
 						    NULL) < 0;
 		return;
 	}
+	if (r->o->dry_run && step->act == SC_ARCHIVE_LOST && is_loss_listed(r, step))
+		return;
 	/* it would have become a part of another one before */
 	for (size_t i = 0; r->o->dry_run && step->act != SC_ARCHIVE_REMOVED && i < r->count; i++)
 		if (r->done[i].act == SC_SEAL_COMPACTED &&
@@ -141,11 +157,16 @@ static int foresee(struct sc_round *r, struct sc_err *err)
 {
 	struct sc_round_segments l = { NULL, 0, 0 };
 	size_t count = r->count;
-	int rc = sc_round_segments(r, &l, err);
+	struct sc_log_state state;
+	int rc = sc_log_state(r->target->log, &state, err);
 
+	if (rc == 0)
+		rc = sc_round_segments(r, &l, err);
 	for (size_t i = 0; rc == 0 && i < count; i++) {
 		struct sc_sealed segment = r->done[i].segment;
 
+		if (sc_trimmed_is_unarchived(sc_archive_of(r->target->archiver), &state))
+			segment.first = MAX(segment.first, state.floor);
 		if (r->done[i].act == SC_SEAL_SEALED ||
 		    (r->done[i].act == SC_SEAL_COMPACTED &&
 		     !sc_archive_holds(sc_archive_of(r->target->archiver), &segment)))
@@ -182,6 +203,16 @@ static bool has_record(const struct sc_log *log)
 	return found;
 }
 
+/* A dry move continues with the former archive, which already has these files. */
+static void foresee_moved_sides(struct sc_round *r)
+{
+	char outages[PATH_MAX];
+
+	sc_log_file(r->target->log, outages, SC_OUTAGES_FILE);
+	r->sides.done[SC_SIDES_OUTAGES] = access(outages, F_OK) == 0;
+	r->sides.done[SC_SIDES_REFUSED] = sc_side_files_stamp(r->target->log) != 0;
+}
+
 /* The replicas of a log have assigned the same offsets, so they skip none. */
 static int seize(struct sc_round *r, bool move, struct sc_err *err)
 {
@@ -199,6 +230,8 @@ static int seize(struct sc_round *r, bool move, struct sc_err *err)
 	};
 	rc = (move ? sc_archive_move : sc_archive_seize)(t->log, r->o->archive, &r->o->store,
 							 &t->seizure, &t->archiver, err);
+	if (rc == 0 && r->o->dry_run && t->seizure.moved_from[0])
+		foresee_moved_sides(r);
 	if (rc == 0 && (!move || t->seizure.moved_from[0]))
 		sc_round_note(r, (struct sc_round_step){ .act = SC_ROUND_TAKEN_OVER });
 	return rc;
@@ -275,8 +308,17 @@ int sc_round_open_archive(struct sc_round *r, struct sc_archiver **ret_archive, 
 static int expire(struct sc_round *r, const struct sc_archive_options *options, struct sc_err *err)
 {
 	const struct sc_keep *keep = &r->keep_archive;
-	int rc = sc_round_read_limits(r, err);
+	const struct sc_keep *doubted = &r->o->doubted[SC_RETAIN_ARCHIVE];
+	int rc = 0;
 
+	if (sc_keep_has_limit(doubted) && sc_keep_has_limit(keep))
+		rc = sc_archive_keep_reaches(r->target->archiver, doubted,
+					     r->now_us - SC_DOUBT_AGE_US, options, err);
+	if (rc == 1)
+		r->hooks->endangered(r, SC_RETAIN_ARCHIVE);
+	if (rc < 0 || sc_round_stopped(r))
+		return rc < 0 ? rc : 0;
+	rc = sc_round_read_limits(r, err);
 	if (rc == 0 && (keep->age_us || keep->bytes))
 		rc = sc_archive_keep(r->target->archiver, keep, options, err);
 	return rc;
@@ -300,14 +342,14 @@ static int cut_trimmed(struct sc_round *r, struct sc_err *err)
 	struct sc_log_state state;
 	int rc = sc_log_state(t->log, &state, err);
 
-	if (rc < 0 || r->o->dry_run ||
+	if (rc < 0 || (r->o->dry_run && count_steps(r, SC_SEAL_SEALED)) ||
 	    !sc_trimmed_is_unarchived(sc_archive_of(t->archiver), &state))
 		return rc;
 	if (r->o->ship_given && sc_trimmed_is_in_journal(sc_archive_of(t->archiver), &state)) {
 		r->force = true;
 		rc = sc_round_seal(r, err);
 	}
-	if (rc < 0)
+	if (rc < 0 || r->o->dry_run)
 		return rc;
 	rc = sc_repair_cut_trimmed(t->seal, &options, err);
 	if (rc == 1)
@@ -489,7 +531,10 @@ static int sync_owned(struct sc_round *r, const struct sc_archive_options *optio
 	if (later == 0)
 		later = sc_holdings_save(archive, &now);
 	if (later == 0)
-		later = sc_archive_sides_sync(archiver, all, &now);
+		later = sc_archive_sides_sync(archiver, all, &r->sides, &now);
+	if (r->o->dry_run && accept &&
+	    count_steps(r, SC_ROUND_LOST)) /* it would be recorded there */
+		r->sides.done[SC_SIDES_OUTAGES] = true;
 	return sc_round_keep_first(r, rc, later, err, &now);
 }
 

@@ -443,7 +443,7 @@ sealed_to() { # sealed_to LOG LAST: for wait_for
 	# the bar appears after 300 ms, so the first write of the segment is delayed by that much
 	TERM=xterm script -qec "$trace -P $PWD/t/sealed/.seal.tmp -e inject=write,pwrite64:delay_enter=300000:when=1 sc-seal t --force" /dev/null </dev/null >screen
 	grep -q 'seal \[#' screen
-	[[ $(tail -c 4 screen) == $'\r\e[K' ]]
+	[[ $(<screen) == *$'\r\e[Ksc-seal: '*$'sealed rows 1 to 100000\r' ]]
 }
 
 @test "no room: one line, status 74, and the next run goes on" {

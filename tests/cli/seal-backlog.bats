@@ -62,6 +62,29 @@ fill() {
 	sc-seal small/t --keep-local 1M
 }
 
+@test "a full disk first gets the advice that loses no row" {
+	fill
+	run -74 --separate-stderr sc-seal small/t --json
+	reported '.next | startswith("to lose no row")'
+	follow sc-seal 's/;.*//; s/DIR/A/'
+	long_rows 1000 | sc-log append small/t >>stored
+	sc-catchup small/t | cmp - stored
+}
+
+@test "on a full disk, a limit that the log overrides is reported, and can be recorded" {
+	mount_small
+	sc-log create -q small/t --keep-local 30d
+	head -c 3000000 /dev/urandom | base64 | sed 's/.*/"&"/' | sc-log append small/t >stored
+	sc-seal small/t --force --level 1
+	cat /dev/zero >small/ballast || :
+	run -0 sc-seal small/t --archive A --ship --keep-local 1M
+	[[ $output == *'ignoring --keep-local 1M'* ]]
+	eval "$(grep -o 'sc-log migrate.*' <<<"$output")"
+	sc-seal small/t --archive A --ship --keep-local 1M
+	long_rows 100 | sc-log append small/t >>stored
+	sc-catchup small/t | cmp - stored
+}
+
 @test "the check passes with a reminder to seal" {
 	long_rows 68000 | sc-log append -q --create t
 	run -0 sc-log check t --levels

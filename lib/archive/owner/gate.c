@@ -446,7 +446,7 @@ static int verify_remaining(const struct sc_removal *r, uint64_t *ret_next, stru
 }
 
 /* The first offset from FROM on at which a removal by limits would delete a last copy. */
-static uint64_t first_last_copy(const struct sc_removal *r, uint64_t from)
+uint64_t sc_gate_first_last_copy(const struct sc_removal *r, uint64_t from)
 {
 	if (r->copy == SC_COPY_ARCHIVE || (r->archiver && from < r->archiver->archive.epoch.floor))
 		return from;
@@ -462,7 +462,7 @@ int sc_gate_due(const struct sc_removal *r, uint64_t *ret_next, struct sc_err *e
 
 	/* Rows that have another copy may follow the new clock. */
 	if (rc == 0 && jump_us && due < r->next) {
-		bound = MIN(first_last_copy(r, MAX(due, r->first)), r->next);
+		bound = MIN(sc_gate_first_last_copy(r, MAX(due, r->first)), r->next);
 		rc = r->due(r->arg, 0, bound + 1, &due, err);
 		*r->limits->withheld |= rc == 0 && bound < MIN(due, r->next);
 	}
@@ -548,7 +548,7 @@ int sc_gate_remove(const struct sc_removal *r, uint64_t *ret_next, struct sc_err
 	*ret_next = r->first;
 	if (rc < 0 || next == r->first)
 		return rc;
-	if (r->limits && first_last_copy(r, r->first) < next)
+	if (r->limits && sc_gate_first_last_copy(r, r->first) < next)
 		rc = check_newest(r, err);
 	if (rc == 0 && r->copy == SC_COPY_ARCHIVE) /* the last call to the store */
 		rc = sc_archive_fence(&r->archiver->archive, err);

@@ -68,6 +68,8 @@ struct sc_removal {
 int sc_gate_remove(const struct sc_removal *removal, uint64_t *ret_next, struct sc_err *err);
 /* Its first step, for plans and dry runs: how far the rows are due, by the clock that applies to each. */
 int sc_gate_due(const struct sc_removal *removal, uint64_t *ret_next, struct sc_err *err);
+/* The first offset from FROM on whose row would have no copy left; UINT64_MAX if there is none. */
+uint64_t sc_gate_first_last_copy(const struct sc_removal *removal, uint64_t from);
 /*
  * Its verification alone, so that damage can be repaired first. *RET_NEXT is set in any case, to the
  * first offset whose archived copy neither is intact nor has expired. Until the next sc_archive_check

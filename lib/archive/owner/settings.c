@@ -206,6 +206,7 @@ int sc_archive_verify_settings(struct sc_archiver *archiver, struct sc_err *err)
 	/* An intact copy that differs is out of date: a released program writes only log.json. */
 	if (copied == SC_E_DATA || copied == SC_E_NOLOG)
 		sc_archive_note_bad(archive, SC_FILE_LOG_COPY, &why);
+	differs &= !archive->dry;
 	if (differs)
 		rc = sc_archive_fence(archive, err);
 	if (differs && rc == 0)

@@ -248,12 +248,29 @@ static void tell_files(struct sc_archive *archive, const struct sc_archive_optio
 		const struct sc_archive_step step = { .act = SC_ARCHIVE_REPAIRED,
 						      .file = sc_archive_file_name(file) };
 
-		if (archive->files[file] != SC_FILE_REWRITTEN)
+		if (archive->files[file] != (archive->dry ? SC_FILE_BAD : SC_FILE_REWRITTEN))
 			continue;
 		archive->files[file] = SC_FILE_SOUND;
 		if (options->step)
 			options->step(options->arg, &step);
 	}
+}
+
+/* A dry run expects the log to repair the objects whose rows it still has. */
+static int foresee_remaining(const struct sc_archive *archive, struct sc_damage *damage,
+			     struct sc_err *err)
+{
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < archive->damaged.count; i++) {
+		const struct sc_archive_item *item = &archive->damaged.items[i];
+
+		if (item->first < sc_settings_of(archive->log)->floor.offset &&
+		    !sc_damage_tolerates(damage, SC_RETAIN_ARCHIVE, item->first, item->last + 1))
+			rc = sc_ranges_add(&damage->found[SC_RETAIN_ARCHIVE], item->first,
+					   item->last + 1, err);
+	}
+	return rc;
 }
 
 int sc_archive_settle_damage(struct sc_archiver *archiver, const struct sc_archive_options *options,
@@ -265,6 +282,8 @@ int sc_archive_settle_damage(struct sc_archiver *archiver, const struct sc_archi
 	int rc = 0;
 
 	tell_files(&archiver->archive, options);
+	if (archiver->archive.dry)
+		return foresee_remaining(&archiver->archive, damage, err);
 	for (size_t i = 0; i < damaged->count; i++) {
 		const struct sc_archive_item item = damaged->items[i];
 		int settled = rc < 0 ? 0 : retire(archiver, &item, err);

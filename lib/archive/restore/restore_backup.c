@@ -299,7 +299,7 @@ static int take_archive(struct backup *b, struct sc_log *log, struct sc_err *err
 		b->report->epoch = seizure.epoch;
 	}
 	if (rc == 0 && archiver) /* it may have later outages and messages than the backup */
-		rc = sc_archive_sides_sync(archiver, false, err);
+		rc = sc_archive_sides_sync(archiver, false, &(struct sc_sides_report){ 0 }, err);
 	if (rc == 0 && archiver) /* a backup has recorded none of its trims as a loss */
 		rc = sc_archive_losses_survey(&archiver->archive, SC_LOSS_DROPPED, err);
 	if (rc == 0 && archiver) /* only the log can know of the newest piece */

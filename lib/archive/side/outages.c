@@ -27,7 +27,7 @@ static uint64_t hash_of(const struct sc_bytes *text)
 }
 
 static int exchange(struct sc_archiver *archiver, bool has_own, struct sc_bytes *text,
-		    struct sc_err *err)
+		    struct sc_sides_report *report, struct sc_err *err)
 {
 	int rc = sc_archive_outages_get(&archiver->archive, text, err);
 	uint64_t archived = hash_of(text);
@@ -41,21 +41,40 @@ static int exchange(struct sc_archiver *archiver, bool has_own, struct sc_bytes 
 		rc = sc_outages_merge(archiver->archive.log, text, err);
 	if (rc < 0 || hash_of(text) == archived)
 		return rc;
-	return sc_archive_put(archiver, SC_OUTAGES_FILE, text, err);
+	rc = sc_archive_put(archiver, SC_OUTAGES_FILE, text, err);
+	report->done[SC_SIDES_OUTAGES] |= rc >= 0;
+	return rc;
+}
+
+/* A merge would change the log's file, so a dry run only compares it with the archive's. */
+static int foresee_exchange(struct sc_archive *archive, const struct sc_bytes *own,
+			    struct sc_sides_report *report, struct sc_err *err)
+{
+	struct sc_bytes text = SC_OUTAGES_TEXT;
+	int rc = own->len ? sc_archive_outages_get(archive, &text, err) : 0;
+
+	if (rc == SC_E_DATA && sc_err_has_cause(err, SC_CAUSE_DAMAGED))
+		rc = 0;
+	report->done[SC_SIDES_OUTAGES] |= rc == 0 && hash_of(&text) != hash_of(own);
+	sc_bytes_done(&text);
+	return rc;
 }
 
 /* *GIVEN is the hash of the file as it was last exchanged. */
 static int sync_outages(struct sc_archiver *archiver, bool force, uint32_t *given,
-			struct sc_err *err)
+			struct sc_sides_report *report, struct sc_err *err)
 {
 	struct sc_archive *archive = &archiver->archive;
 	struct sc_bytes text = SC_OUTAGES_TEXT, own = text;
 	struct sc_err damage;
 	int rc = sc_outages_load(archive->log, &own, err);
 	const uint32_t before = hash_of(&own) >> 32;
+	const bool is_due = rc == 0 && (force || before != *given);
 
-	if (rc == 0 && (force || before != *given)) {
-		rc = exchange(archiver, own.len > 0, &text, err);
+	if (is_due && archive->dry) {
+		rc = foresee_exchange(archive, &own, report, err);
+	} else if (is_due) {
+		rc = exchange(archiver, own.len > 0, &text, report, err);
 		if (rc == 0)
 			rc = sc_outages_load(archive->log, &own, err);
 		if (rc == 0)
@@ -72,7 +91,7 @@ static int sync_outages(struct sc_archiver *archiver, bool force, uint32_t *give
 
 /* *GIVEN is the stamp of the files as they were last uploaded. While pieces wait, new rows outdate it. */
 static int sync_refused(struct sc_archiver *archiver, bool force, bool verify, uint32_t *given,
-			struct sc_err *err)
+			struct sc_sides_report *report, struct sc_err *err)
 {
 	const uint32_t stamp = (uint32_t)sc_side_files_stamp(archiver->archive.log);
 	uint32_t waiting;
@@ -82,7 +101,7 @@ static int sync_refused(struct sc_archiver *archiver, bool force, bool verify, u
 						 sc_archive_state(&archiver->archive).last_offset);
 	if (!force && (*given == stamp || *given == waiting))
 		return 0;
-	rc = sc_archive_refused_sync(archiver, verify, err);
+	rc = sc_archive_refused_sync(archiver, verify, report, err);
 	/* After a failure, no stamp matches. */
 	*given = rc < 0 ? ~stamp : rc == 1 ? waiting : stamp;
 	return rc < 0 ? rc : 0;
@@ -120,7 +139,8 @@ static bool may_have_hole(const struct sc_archive *archive)
 	return false;
 }
 
-int sc_archive_sides_sync(struct sc_archiver *archiver, bool verify, struct sc_err *err)
+int sc_archive_sides_sync(struct sc_archiver *archiver, bool verify, struct sc_sides_report *report,
+			  struct sc_err *err)
 {
 	struct sc_archive *archive = &archiver->archive;
 	/* The log may be an older copy of the owner, which has given rows up since. */
@@ -131,7 +151,7 @@ int sc_archive_sides_sync(struct sc_archiver *archiver, bool verify, struct sc_e
 	bool force;
 	int stored, rc;
 
-	if (!sc_archive_owns(archive))
+	if (!sc_archive_owns(archive) && !archive->dry)
 		return 0;
 	snprintf(place, sizeof(place), "%llu %s", (unsigned long long)archive->epoch.epoch,
 		 archive->url);
@@ -139,15 +159,15 @@ int sc_archive_sides_sync(struct sc_archiver *archiver, bool verify, struct sc_e
 	outages = saved >> 32;
 	refused = (uint32_t)saved;
 	force = verify || stored < 0 || stored == SC_STORED_DAMAGED;
-	rc = sync_outages(archiver, force || may_lack_loss, &outages, err);
+	rc = sync_outages(archiver, force || may_lack_loss, &outages, report, err);
 	if (rc < 0)
 		return rc;
 	archiver->outages_synced = true;
 	/* A log that was ever captured to, or has a former owner, may have messages there. */
 	force |= stored == SC_STORED_ABSENT && (outages || archive->epoch.epoch > 1);
-	rc = sync_refused(archiver, force, verify, &refused, err);
+	rc = sync_refused(archiver, force, verify, &refused, report, err);
 	now = (uint64_t)outages << 32 | refused;
-	if (now != saved || (force && stored != SC_STORED_VALID))
+	if (!archive->dry && (now != saved || (force && stored != SC_STORED_VALID)))
 		sc_stored_write_numbers(archive->log, SC_SIDES_STATE, place, &now, 1);
 	return rc;
 }

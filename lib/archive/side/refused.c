@@ -17,6 +17,8 @@ struct sync {
 	struct sc_archiver *archiver;
 	struct sc_archive *archive; /* the archiver's */
 	bool verify;
+	bool foresees; /* it only fills in the report */
+	struct sc_sides_report *report;
 	bool has_unread; /* a piece of a former owner was damaged or missing */
 	enum { ROWS_UNREAD, ROWS_INTACT, ROWS_IN_DOUBT } recovered_rows;
 	uint64_t holder;
@@ -107,7 +109,11 @@ static int store(struct sync *s, uint64_t hash, struct sc_err *err)
 	sc_bytes_done(&archived);
 	if (rc < 0 || rc == SC_STORED_VALID)
 		return MIN(rc, 0);
-	return sc_piece_put(s->archiver, hash, sc_bytes_span(&s->text), &s->original, err);
+	rc = s->foresees
+		     ? 0
+		     : sc_piece_put(s->archiver, hash, sc_bytes_span(&s->text), &s->original, err);
+	s->report->done[SC_SIDES_REFUSED] |= rc >= 0;
+	return rc;
 }
 
 /* 1 if FILE has grown since its last old piece, which is in place: then nobody has deleted a line. */
@@ -231,7 +237,8 @@ static int upload_privately(struct sync *s, struct sc_side_file *file, struct sc
 	if (fstat(fileno(file->stream), &s->original) < 0)
 		return sc_err_sys(err, SC_E_IO, errno, SC_PIECES_TRIED);
 	rc = upload_file(s, file, err);
-	sc_pieces_restrict(s->archiver, &s->now, first, &s->original);
+	if (!s->foresees)
+		sc_pieces_restrict(s->archiver, &s->now, first, &s->original);
 	return rc;
 }
 
@@ -480,6 +487,8 @@ static int keep_others(struct sync *s, struct sc_err *err)
 			piece.recovering = 1;
 		}
 		if (is_replaced(s, &piece)) {
+			if (s->foresees) /* the rows may not be uploaded yet */
+				continue;
 			rc = verify_recovered(s, err);
 			if (rc < 0 || s->recovered_rows == ROWS_INTACT)
 				continue;
@@ -521,7 +530,9 @@ static void announce_upload(const struct sc_archive *archive)
 {
 	struct sc_err warning;
 
-	sc_err_set(&warning, SC_E_CONFIG, "copied set-aside messages to",
+	sc_err_set(&warning, SC_E_CONFIG,
+		   archive->dry ? "would copy set-aside messages to"
+				: "copied set-aside messages to",
 		   "they are whole, with any fields that --map removes");
 	sc_err_on(&warning, "archive", archive->url);
 	sc_err_next(&warning,
@@ -555,8 +566,12 @@ static int upload(struct sync *s, bool list_is_damaged, struct sc_err *err)
 		rc = keep_unverified(s, err);
 	else if (rc == 0)
 		rc = waits = keep_others(s, err);
-	if (rc >= 0 && (list_is_damaged || !are_same(&s->old, &s->now)))
+	if (rc >= 0 && !s->foresees && (list_is_damaged || !are_same(&s->old, &s->now)))
 		rc = sc_pieces_write(s->archiver, &s->old, &s->now, err);
+	for (size_t i = 0; rc >= 0 && i < s->old.count; i = sc_pieces_file_end(&s->old, i))
+		if (s->old.items[i].holder == s->holder &&
+		    !lists_file(s->now.items, s->now.count, s->old.items[i].file))
+			s->report->done[SC_SIDES_REFUSED_DELETED] = true;
 	sc_side_files_close(&s->own);
 	return rc < 0 ? rc : waits || s->has_unread;
 }
@@ -573,12 +588,14 @@ static int adopt_restored(struct sync *s, struct sc_err *err)
 }
 
 static int run(struct sc_archiver *archiver, uint64_t last, struct sc_span facts, bool verify,
-	       struct sc_err *err)
+	       struct sc_sides_report *report, struct sc_err *err)
 {
 	struct sc_archive *archive = &archiver->archive;
 	struct sync s = { .archiver = archiver,
 			  .archive = archive,
 			  .verify = verify,
+			  .foresees = archive->dry && !sc_archive_restores(archive),
+			  .report = report,
 			  .holder = holder_of(archive),
 			  .last = last,
 			  .plan.facts = facts,
@@ -589,10 +606,10 @@ static int run(struct sc_archiver *archiver, uint64_t last, struct sc_span facts
 	if (rc == 0 && list == SC_STORED_DAMAGED && sc_archive_restores(archive) &&
 	    archive->can_list)
 		rc = sc_pieces_find(archive, &s.old, err);
-	if (rc == 0 && !sc_log_store(archive->log))
+	if (rc == 0 && !s.foresees && !sc_log_store(archive->log))
 		rc = sc_archive_restores(archive) ? adopt_restored(&s, err)
 						  : adopt_unrecovered(&s, err);
-	if (rc == 0 && archiver->writable)
+	if (rc == 0 && (archiver->writable || s.foresees))
 		rc = upload(&s, list == SC_STORED_DAMAGED, err);
 	if (rc >= 0 && list == SC_STORED_ABSENT && s.now.count)
 		announce_upload(archive);
@@ -606,13 +623,14 @@ static int run(struct sc_archiver *archiver, uint64_t last, struct sc_span facts
 int sc_archive_refused_restore(struct sc_archiver *archiver, uint64_t last, struct sc_span facts,
 			       struct sc_err *err)
 {
-	const int rc = run(archiver, last, facts, false, err);
+	const int rc = run(archiver, last, facts, false, &(struct sc_sides_report){ 0 }, err);
 
 	return MIN(rc, 0);
 }
 
-int sc_archive_refused_sync(struct sc_archiver *archiver, bool verify, struct sc_err *err)
+int sc_archive_refused_sync(struct sc_archiver *archiver, bool verify,
+			    struct sc_sides_report *report, struct sc_err *err)
 {
 	return run(archiver, sc_archive_state(&archiver->archive).last_offset, SC_SPAN(""), verify,
-		   err);
+		   report, err);
 }

@@ -13,6 +13,12 @@
 
 #include "archive/owner/owner.h"
 
+/* What was uploaded or deleted, or in a dry run would be. */
+enum { SC_SIDES_OUTAGES, SC_SIDES_REFUSED, SC_SIDES_REFUSED_DELETED, SC_SIDES_ACTS };
+struct sc_sides_report {
+	bool done[SC_SIDES_ACTS];
+};
+
 /*
  * For a restore whose last row is LAST, with the FACTS of sc_build_facts: adds the messages to the log, and
  * unless it is a trial, claims them.
@@ -20,7 +26,7 @@
 int sc_archive_refused_restore(struct sc_archiver *archiver, uint64_t last, struct sc_span facts,
 			       struct sc_err *err);
 /* For the owner. With VERIFY it reads both copies whole. 1: pieces wait for recovered rows, or to be read. */
-int sc_archive_refused_sync(struct sc_archiver *archiver, bool verify, struct sc_err *err);
+int sc_archive_refused_sync(struct sc_archiver *archiver, bool verify, struct sc_sides_report *report, struct sc_err *err);
 
 /* Adds the archive's outages to the file of its log. */
 int sc_archive_outages_fetch(struct sc_archive *archive, struct sc_err *err);
@@ -28,6 +34,6 @@ int sc_archive_outages_fetch(struct sc_archive *archive, struct sc_err *err);
  * The owner makes both copies their union, and also uploads the set-aside messages.
  * Without VERIFY, unchanged files cause no request, except one per handle if the archive may have a hole.
  */
-int sc_archive_sides_sync(struct sc_archiver *archiver, bool verify, struct sc_err *err);
+int sc_archive_sides_sync(struct sc_archiver *archiver, bool verify, struct sc_sides_report *report, struct sc_err *err);
 
 #endif

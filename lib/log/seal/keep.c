@@ -1,5 +1,4 @@
 /* keep.c: retention limits, and the segments that exceed them. */
-#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
@@ -8,9 +7,6 @@
 #include "log/seal/seal.h"
 #include "log/times.h"
 
-#define DAY_US 86400000000LL
-#define MONTHS_MAX 120 /* a larger number before M surely means MiB */
-
 static int refuse(struct sc_err *err, const char *text, const char *reason)
 {
 	sc_err_set(err, SC_E_USAGE, "cannot use", "'%s' %s", text, reason);
@@ -18,7 +14,7 @@ static int refuse(struct sc_err *err, const char *text, const char *reason)
 				"repeat the option for both");
 }
 
-static int keep_one(const char *text, struct sc_keep *keep, struct sc_err *err)
+int sc_keep_add(const char *text, struct sc_keep *keep, struct sc_err *err)
 {
 	int64_t ms;
 	uint64_t bytes;
@@ -49,7 +45,7 @@ int sc_keep_parse(const struct sc_opt_list *list, const char *flag, struct sc_ke
 		  struct sc_err *err)
 {
 	for (size_t i = 0; i < list->count; i++) {
-		int rc = keep_one(list->items[i], keep, err);
+		int rc = sc_keep_add(list->items[i], keep, err);
 
 		if (rc < 0 && err)
 			snprintf(err->tried, sizeof(err->tried), "cannot use %s", flag);
@@ -59,47 +55,33 @@ int sc_keep_parse(const struct sc_opt_list *list, const char *flag, struct sc_ke
 	return 0;
 }
 
-/* Some programs write months as m or M. */
-static bool has_unit_m(const char *text, uint64_t *ret_count)
+bool sc_keep_has_limit(const struct sc_keep *keep)
 {
-	struct sc_span number = sc_span(text, strspn(text, "0123456789"));
-
-	return strcasecmp(text + number.len, "m") == 0 && sc_u64_parse(number, ret_count);
+	return keep->age_us || keep->bytes || keep->rows;
 }
 
-static bool doubt_one(const char *text, bool once, struct sc_err *warning)
+static void put_limit(struct sc_bytes *text, const char *flag, enum sc_opt_kind kind, int64_t value)
 {
-	struct sc_keep keep = { 0 };
-	char words[SC_WORDS_SIZE];
-	uint64_t months = 12;
-	bool ambiguous = has_unit_m(text, &months), doubtful;
+	char number[32];
 
-	if (keep_one(text, &keep, NULL) < 0)
-		return false;
-	doubtful = keep.age_us ? keep.age_us < DAY_US && (ambiguous || once)
-			       : ambiguous && months <= MONTHS_MAX;
-	if (!doubtful)
-		return false;
-	if (keep.age_us)
-		sc_age_words(keep.age_us / 1000, words);
-	else
-		sc_size_words(keep.bytes, words);
-	sc_err_set(warning, SC_E_USAGE, "check --keep-archive",
-		   "'%s' deletes all but the last %s of the archive", text, words);
-	if (once)
-		sc_err_next(warning, "for months, write %" PRIu64 "mo", months);
-	else
-		sc_err_next(warning, "write %" PRIu64 "mo for months, or %s%s to confirm it",
-			    months, text, keep.age_us ? "in" : "iB");
-	return true;
+	sc_opt_value_text(kind, value, number);
+	if (value) /* these options require a unit */
+		sc_bytes_putf(text, "%s%s %s%s", text->len ? " " : "", flag, number,
+			      kind == SC_OPT_SIZE && value % 1024 ? "B" : "");
 }
 
-bool sc_keep_doubt_archive(const struct sc_opt_list *list, bool once, struct sc_err *warning)
+const char *sc_keep_text(const struct sc_keep *keep, int tier, char ret_text[SC_KEEP_TEXT_SIZE])
 {
-	for (size_t i = 0; i < list->count; i++)
-		if (doubt_one(list->items[i], once, warning))
-			return true;
-	return false;
+	const char *flag = tier == SC_RETAIN_LOCAL ? "--keep-local" : "--keep-archive";
+	struct sc_bytes text = sc_bytes_fixed(ret_text, SC_KEEP_TEXT_SIZE);
+
+	if (!sc_keep_has_limit(keep))
+		sc_bytes_putf(&text, "%s forever", flag);
+	put_limit(&text, flag, SC_OPT_DURATION, keep->age_us / 1000);
+	put_limit(&text, flag, SC_OPT_SIZE, (int64_t)keep->bytes);
+	put_limit(&text, "--keep-rows", SC_OPT_NUMBER, (int64_t)keep->rows);
+	sc_bytes_putc(&text, 0);
+	return ret_text;
 }
 
 void sc_keep_estimate_times(const struct sc_log *log, struct sc_sealed *segments, size_t count)

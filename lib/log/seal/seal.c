@@ -106,9 +106,9 @@ static int sweep_segments(struct sc_seal *seal, const struct sc_tier_names *name
 		rc = sc_seal_file_known(
 			txn, &(struct sc_sealed){ .first = n->first, .last = n->last }, err);
 		if (rc == 0 && sc_hole_spares_segment(seal->log, state, n->first, n->last)) {
-			rc = sc_tier_remove(seal->log, n->first, n->last, err);
+			rc = seal->dry ? 0 : sc_tier_remove(seal->log, n->first, n->last, err);
 			seal->report.leftovers += rc == 0;
-		} else if (rc == 0) {
+		} else if (rc == 0 && !seal->dry) {
 			put_back |= was_put_back(seal->log, state, n);
 		}
 	}
@@ -131,7 +131,7 @@ static int sweep_journals(struct sc_seal *seal, const struct sc_names *names, st
 		rc = sc_kv_get(txn, SC_T_JOURNALS, sc_u64_key(&name), &value, err);
 		sc_journal_path(seal->log, name, path);
 		if (rc == 0 && may_be_left && sc_hole_spares_journal(seal->log, state, name))
-			seal->report.leftovers += sc_sys_unlink(path) == 0;
+			seal->report.leftovers += seal->dry || sc_sys_unlink(path) == 0;
 		else if (rc == 0 && name >= state->sealed_next)
 			put_back = true;
 	}
@@ -155,6 +155,20 @@ static int sweep_locked(struct sc_seal *seal, const struct sc_tier_names *names,
 	if (rc >= 0 && (rc || segments) && sc_index_redo(seal->log, NULL) < 0)
 		rc = sc_index_now(seal->log, &state, err);
 	return rc < 0 ? rc : 0;
+}
+
+/* Without the lock, so the files of a running seal count too. */
+static void count_leftovers(struct sc_seal *seal, const struct sc_tier_names *names,
+			    const struct sc_names *journals, const struct sc_state *state)
+{
+	struct sc_kv_txn *txn = NULL;
+	struct sc_err ignored;
+
+	if (sc_kv_read(seal->log->kv, &txn, &ignored) < 0)
+		return;
+	(void)sweep_segments(seal, names, txn, state, &ignored);
+	(void)sweep_journals(seal, journals, txn, state, &ignored);
+	sc_kv_abort(&txn);
 }
 
 /* Marks a swept log as tidy if it has all its segments. The sweep's own list may be out of date. */
@@ -193,7 +207,7 @@ int sc_seal_sweep(struct sc_seal *seal, struct sc_err *err)
 	int rc;
 
 	sc_log_file(seal->log, path, SC_SEAL_TEMPORARY);
-	if (sc_sys_unlink(path) == 0)
+	if ((seal->dry ? access(path, F_OK) : sc_sys_unlink(path)) == 0)
 		seal->report.leftovers++;
 	rc = sc_index_now(seal->log, &state, err);
 	lists = rc == 0 && !sc_segments_are_tidy(seal->log);
@@ -203,9 +217,13 @@ int sc_seal_sweep(struct sc_seal *seal, struct sc_err *err)
 		rc = sc_journal_list(seal->log, &journals, NULL, err);
 	/* Without an index the disk is full: retention must run, and the rebuild will sweep. */
 	if (rc == 0 && seal->log->kv &&
-	    ((lists && names.count != state.segments) || journals.count != state.journals))
-		rc = sweep_locked(seal, &names, &journals, err);
-	if (rc == 0 && names.count > SC_SEGMENTS_SHARE)
+	    ((lists && names.count != state.segments) || journals.count != state.journals)) {
+		if (seal->dry)
+			count_leftovers(seal, &names, &journals, &state);
+		else
+			rc = sweep_locked(seal, &names, &journals, err);
+	}
+	if (rc == 0 && !seal->dry && names.count > SC_SEGMENTS_SHARE)
 		mark_if_complete(seal->log);
 	sc_tier_list_done(&names);
 	sc_journal_list_done(&journals);
@@ -232,7 +250,7 @@ int sc_seal_open(struct sc_log *log, bool dry, struct sc_seal **ret_seal, struct
 		rc = make_folder(log, err);
 	if (rc == 0 && !dry) /* retention relies on the times and sizes in the index */
 		rc = sc_index_verify(log, err);
-	if (rc == 0 && !dry)
+	if (rc == 0)
 		rc = sc_seal_sweep(seal, err);
 	if (rc < 0) {
 		sc_seal_close(seal);

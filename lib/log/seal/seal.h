@@ -84,11 +84,12 @@ int sc_seal_remove(struct sc_seal *seal, uint64_t before, const struct sc_seal_o
 
 /* Adds the values of the option FLAG, such as 7d and 10G, to KEEP. SC_E_USAGE */
 int sc_keep_parse(const struct sc_opt_list *list, const char *flag, struct sc_keep *keep, struct sc_err *err);
-/*
- * True, with a warning, if a value of --keep-archive may be meant as months, such as 12m or 12M. A
- * command that is run ONCE, not by cron, also doubts any age below a day.
- */
-bool sc_keep_doubt_archive(const struct sc_opt_list *list, bool once, struct sc_err *warning);
+int sc_keep_add(const char *text, struct sc_keep *keep, struct sc_err *err); /* one such value */
+bool sc_keep_has_limit(const struct sc_keep *keep);
+/* As the options of TIER: "--keep-local 7d --keep-rows 5", or "--keep-archive forever". */
+#define SC_KEEP_TEXT_SIZE 160
+#define SC_KEEP_TEXT(keep, tier) sc_keep_text(keep, tier, (char[SC_KEEP_TEXT_SIZE]){ 0 })
+const char *sc_keep_text(const struct sc_keep *keep, int tier, char ret_text[SC_KEEP_TEXT_SIZE]);
 /* Replaces each last_us that is ahead of the clock with the time at which the segment was sealed. */
 void sc_keep_estimate_times(const struct sc_log *log, struct sc_sealed *segments, size_t count);
 /* How many of COUNT segments, in order, go from the front. */

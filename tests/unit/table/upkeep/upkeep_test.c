@@ -80,8 +80,9 @@ static void setup(void)
 /* Appends ROWS rows and runs a round, which prepares the job. */
 static void seal(uint64_t rows)
 {
-	static const struct sc_round_hooks hooks = { on_phase, on_progress,    on_step, on_opened,
-						     on_error, on_ship_failed, on_table };
+	static const struct sc_round_hooks hooks = { on_phase,         on_progress, on_step,
+						     on_opened,        on_error,    on_ship_failed,
+						     .table = on_table };
 	struct sc_round_target target = { .path = log_path };
 	struct sc_round round = {
 		.o = &options, .hooks = &hooks, .target = &target, .force = true
