@@ -362,7 +362,9 @@ static void on_end(void *arg, const struct sc_child_end *end)
 		set_aside(e);
 	} else {
 		if (recovers && e->o.skip)
-			report(e, "no row is set aside if the command is killed or cannot be run",
+			report(e,
+			       "no row is set aside if the command is killed or cannot be run; "
+			       "if the row is at fault, end the command with || exit 1",
 			       false);
 		e->ended(e->arg, &e->failure);
 	}

@@ -79,3 +79,12 @@ teardown() { sc_teardown; }
 		sc-log check --levels t
 	done
 }
+
+@test "a row that crashes the script is set aside once its advice is followed" {
+	seq 2 | sc-log append --create crashing
+	echo 'grep 2 || kill -KILL $$' >crash
+	run -1 sc-log read crashing --exec 'sh crash' --exec-skip failed
+	[[ $output == *'end the command with || exit 1'* && ! -s failed ]]
+	run -1 sc-log read crashing --exec 'sh crash || exit 1' --exec-skip failed
+	[[ $output == *'[2,2]'* && $(<failed) == '[1,1]' ]]
+}
