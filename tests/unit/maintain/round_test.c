@@ -50,8 +50,11 @@ static void on_error(const struct sc_err *later)
 /* The limits apply unless the log records its own. */
 static int run_round(struct sc_keep local, struct sc_keep archived)
 {
-	const struct sc_round_hooks hooks = { on_phase, on_progress, on_step, on_opened,
-					      on_error, NULL,        NULL,    NULL };
+	const struct sc_round_hooks hooks = { .phase = on_phase,
+					      .progress = on_progress,
+					      .step = on_step,
+					      .archive_opened = on_opened,
+					      .later_error = on_error };
 	const struct sc_round_options options = { .archive = archive_url,
 						  .target = 4096,
 						  .scrub_ms = -1,
