@@ -1,5 +1,6 @@
 /* retention.c: the --keep options of create and migrate, and the limits that a log records as text. */
 #include <inttypes.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "archive/compare/holdings.h"
@@ -88,19 +89,38 @@ void retention_confirm(const struct sc_retention *change)
 	}
 }
 
-/* The archive is not opened, so the rows that only it has count as old. */
-static bool may_lose_old_rows(struct sc_log *log, int tier, const struct sc_keep *keep,
-			      const struct sc_archive_status *archive)
+/* Whether the log still has rows that its archive has expired, or never had. */
+static bool outlasts_archive(const struct sc_log *log, const struct sc_log_state *state)
+{
+	struct sc_archive_record record = { .epoch = 0 };
+	const bool outlasts = sc_archive_record_read(log, &record, NULL) == 0 &&
+			      state->first_offset < MAX(record.start, record.expiring);
+
+	sc_archive_record_done(&record);
+	return outlasts;
+}
+
+enum risk { RISK_NONE, RISK_LAST_COPIES, RISK_OLD_LAST_COPIES };
+
+/* What KEEP may delete. The archive is not opened, so the rows that only it has count as old. */
+static enum risk assess(struct sc_log *log, int tier, const struct sc_keep *keep)
 {
 	const bool is_local = tier == SC_RETAIN_LOCAL;
+	struct sc_archive_status archive = { .has_archive = false };
 	struct sc_log_state state;
 
-	if (sc_log_state(log, &state, NULL) < 0 || (!is_local && !archive->has_archive))
-		return false;
-	if (!keep->age_us && (is_local ? state.bytes : archive->bytes) <= keep->bytes)
-		return false;
-	return (state.rows && state.first_us < sc_wall_us() - SC_DOUBT_AGE_US) ||
-	       (!is_local && state.rows_before);
+	if (!log || sc_log_state(log, &state, NULL) < 0)
+		return RISK_LAST_COPIES;
+	(void)sc_archive_status(log, &archive, NULL);
+	if (is_local && archive.has_archive && !(state.rows && outlasts_archive(log, &state)))
+		return RISK_NONE;
+	if (!is_local && !archive.has_archive)
+		return RISK_LAST_COPIES;
+	if (!keep->age_us && (is_local ? state.bytes : archive.bytes) <= keep->bytes)
+		return RISK_LAST_COPIES;
+	if (state.rows && state.first_us < sc_wall_us() - SC_DOUBT_AGE_US)
+		return RISK_OLD_LAST_COPIES;
+	return !is_local && state.rows_before ? RISK_OLD_LAST_COPIES : RISK_LAST_COPIES;
 }
 
 bool retention_warn(const struct retention_opts *o, struct sc_log *log, bool dry)
@@ -108,19 +128,17 @@ bool retention_warn(const struct retention_opts *o, struct sc_log *log, bool dry
 	const struct sc_opt_list *lists[SC_RETAIN_TIERS] = { &o->local, &o->archive };
 
 	for (int tier = 0; tier < SC_RETAIN_TIERS; tier++) {
-		struct sc_archive_status archive = { .has_archive = false };
 		struct sc_doubt doubt;
+		enum risk risk;
 
 		if (!sc_doubt_find(lists[tier], tier, true, &doubt))
 			continue;
-		if (log)
-			(void)sc_archive_status(log, &archive, NULL);
-		if (tier == SC_RETAIN_LOCAL && archive.has_archive)
-			continue;
-		sc_say_warning(&doubt.warning);
+		risk = assess(log, tier, &doubt.keep);
+		if (tier == SC_RETAIN_ARCHIVE || risk == RISK_OLD_LAST_COPIES ||
+		    (risk == RISK_LAST_COPIES && isatty(STDERR_FILENO)))
+			sc_say_warning(&doubt.warning);
 		/* A running sc-seal applies the limit as soon as it is recorded. */
-		if (log && !dry && isatty(STDERR_FILENO) &&
-		    may_lose_old_rows(log, tier, &doubt.keep, &archive))
+		if (!dry && risk == RISK_OLD_LAST_COPIES)
 			sc_doubt_pause(&doubt, tier, sc_log_path(log));
 		if (sc_stop_signal())
 			return false;

@@ -18,10 +18,11 @@ void limits_init(struct work *w, const struct sc_opt_list *local, const struct s
 {
 	const struct sc_opt_list *lists[SC_RETAIN_TIERS] = { local, archive };
 
-	for (int tier = 0; tier < SC_RETAIN_TIERS; tier++)
-		if (sc_doubt_find(lists[tier], tier, false, &w->guards[tier].doubt) &&
-		    isatty(STDERR_FILENO))
+	for (int tier = 0; tier < SC_RETAIN_TIERS; tier++) {
+		w->guards[tier].typed = lists[tier];
+		if (sc_doubt_find(lists[tier], tier, false, &w->guards[tier].doubt))
 			w->schedule.round.doubted[tier] = w->guards[tier].doubt.keep;
+	}
 	warn_of_doubt(w, SC_RETAIN_ARCHIVE);
 }
 
@@ -41,24 +42,40 @@ static bool is_overridden(const struct sc_round *r, int tier)
 	       memcmp(given, &r->limits.keep[tier], sizeof(*given)) != 0;
 }
 
+/* The advice repeats the limits as they were typed, so that 6min stays confirmed and 6m stays doubted. */
+static void warn_of_ignored(const struct sc_round *r, int tier)
+{
+	const struct work *w = r->arg;
+	const struct sc_opt_list *typed = w->guards[tier].typed;
+	const struct sc_keep rows = { .rows = r->limits.given[tier].rows };
+	const char *flag = tier == SC_RETAIN_LOCAL ? "--keep-local" : "--keep-archive";
+	const char *store = sc_log_store(r->target->log);
+	char text[SC_KEEP_TEXT_SIZE];
+	struct sc_bytes given = sc_bytes_fixed(text, sizeof(text));
+
+	for (size_t i = 0; i < typed->count; i++)
+		sc_bytes_putf(&given, " %s %s", flag, SC_WORD(typed->items[i]));
+	if (rows.rows)
+		sc_bytes_putf(&given, " %s", SC_KEEP_TEXT(&rows, tier));
+	sc_say(SC_WARNING,
+	       "log '%s': ignoring%.*s, because the log records %s; to replace that, run: "
+	       "sc-log migrate %s%s%s%.*s",
+	       r->target->path, (int)given.len, text, SC_KEEP_TEXT(&r->limits.keep[tier], tier),
+	       SC_WORD(r->target->path), store ? " --store " : "", store ? SC_WORD(store) : "",
+	       (int)given.len, text);
+}
+
 void limits_report_ignored(const struct sc_round *r, bool disk_is_full)
 {
 	const bool is_wanted = disk_is_full || r->o->dry_run || isatty(STDERR_FILENO) ||
 			       sc_says(SC_INFO);
 	struct log_data *data = sc_schedule_entry_of(r)->data;
-	const char *store = sc_log_store(r->target->log);
 
 	for (int tier = 0; is_wanted && tier < SC_RETAIN_TIERS; tier++) {
-		const char *given = SC_KEEP_TEXT(&r->limits.given[tier], tier);
 		const bool is_ignored = is_overridden(r, tier);
 
 		if (is_ignored && !data->noted_ignored[tier])
-			sc_say(SC_WARNING,
-			       "log '%s': ignoring %s, because the log records %s; to replace "
-			       "that, run: sc-log migrate %s%s%s %s",
-			       r->target->path, given, SC_KEEP_TEXT(&r->limits.keep[tier], tier),
-			       SC_WORD(r->target->path), store ? " --store " : "",
-			       store ? SC_WORD(store) : "", given);
+			warn_of_ignored(r, tier);
 		data->noted_ignored[tier] = is_ignored;
 	}
 }
@@ -77,7 +94,9 @@ void limits_review(const struct sc_round *r)
 	struct work *w = r->arg;
 	const bool is_ignored = is_overridden(r, SC_RETAIN_LOCAL);
 
-	if (w->guards[SC_RETAIN_LOCAL].doubt.warning.code && !is_ignored && may_delete_last_copy(r))
+	/* Cron is warned only by limits_pause. */
+	if (w->guards[SC_RETAIN_LOCAL].doubt.warning.code && isatty(STDERR_FILENO) && !is_ignored &&
+	    may_delete_last_copy(r))
 		warn_of_doubt(w, SC_RETAIN_LOCAL);
 	limits_report_ignored(r, is_ignored && is_nearly_full(r->target->path));
 }

@@ -413,7 +413,7 @@ void report_summary(const struct sc_round *r, bool ok)
 		       r->target->path, dry ? "would remove" : "removed", (ull)r->leftovers,
 		       plural(r->leftovers));
 	if (r->o->dry_run && r->count == 0 && !r->leftovers && !has_changed_sides(r) &&
-	    !sc_schedule_entry_of(r)->table_changed && ok)
+	    !sc_schedule_entry_of(r)->table_changed && !r->foresees_damage && ok)
 		sc_say(SC_NOTICE, "log '%s': nothing to do", r->target->path);
 	else if (r->count)
 		sc_say(SC_DEBUG, "log '%s': %lld ms, appends waited for %lld us at most",

@@ -18,6 +18,7 @@ struct work {
 	struct sc_schedule schedule;
 	struct sc_metrics_file metrics;
 	struct limit_guard {
+		const struct sc_opt_list *typed;
 		struct sc_doubt doubt;
 		bool warned, paused;
 	} guards[SC_RETAIN_TIERS];

@@ -52,18 +52,40 @@ static struct sc_keep limits_reached(const struct sc_round *r)
 	return sc_keep_has_limit(&reached) ? reached : *all;
 }
 
+/* Adds a clause for each run of removed segments that were, or were not, last copies. */
+static bool put_removed(struct sc_bytes *line, const struct sc_round *r)
+{
+	const struct sc_round_step *first = NULL;
+	size_t clause_at = 0;
+
+	for (size_t i = 0; i < r->count; i++) {
+		const struct sc_round_step *step = &r->done[i];
+
+		if (step->act != SC_SEAL_REMOVED)
+			continue;
+		if (!first || first->last_copy != step->last_copy) {
+			first = step;
+			begin_clause(line, step->last_copy ? "deleted the only copy of "
+							   : "deleted the local copy of ");
+			clause_at = line->len;
+		}
+		line->len = clause_at; /* the longer range replaces the previous one */
+		sc_bytes_puts(line, SC_NUMBERED("row", first->segment.first, step->segment.last));
+	}
+	return first != NULL;
+}
+
 static void put_deleted(struct sc_bytes *line, const struct sc_round *r)
 {
 	const struct sc_retention_tier *tiers = sc_settings_of(r->target->log)->retention.tiers;
 	const struct sc_keep reached = limits_reached(r);
 
-	if (put_rows(line, r, SC_SEAL_REMOVED,
-		     r->no_archive ? "deleted the only copy of" : "deleted the local copy of"))
-		sc_bytes_putf(line, " (%s%s)", tiers[SC_RETAIN_LOCAL].recorded ? "recorded " : "",
-			      SC_KEEP_TEXT(&reached, SC_RETAIN_LOCAL));
 	if (put_rows(line, r, SC_ROUND_EXPIRED, "deleted the archived copy of"))
 		sc_bytes_putf(line, " (%s%s)", tiers[SC_RETAIN_ARCHIVE].recorded ? "recorded " : "",
 			      SC_KEEP_TEXT(&r->limits.keep[SC_RETAIN_ARCHIVE], SC_RETAIN_ARCHIVE));
+	if (put_removed(line, r))
+		sc_bytes_putf(line, " (%s%s)", tiers[SC_RETAIN_LOCAL].recorded ? "recorded " : "",
+			      SC_KEEP_TEXT(&reached, SC_RETAIN_LOCAL));
 }
 
 static void put_routine(struct sc_bytes *line, const struct sc_round *r,

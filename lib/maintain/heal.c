@@ -420,12 +420,15 @@ static int accept_local(struct sc_round *r, struct sc_err *err)
 
 int sc_heal_log(struct sc_round *r, struct sc_err *err)
 {
+	struct sc_err damaged;
 	int rc;
 
 	if (r->local)
 		return 0;
 	rc = read_record(r, err);
-	if (rc == 0 && !r->o->dry_run)
+	if (rc == 0 && r->o->dry_run)
+		rc = sc_settings_audit(r->target->log, &damaged) < 0;
+	else if (rc == 0)
 		rc = sc_settings_repair(r->target->log, err);
 	if (rc == 1)
 		note_repair(r, SC_LOG_SETTINGS " or its copy", 0, 0);
@@ -599,10 +602,8 @@ static const char *other_copies(const struct sc_round *r, uint64_t first, uint64
 	return "no other copy was found; ";
 }
 
-static void describe(struct sc_round *r, int tier, struct sc_offsets rows)
+static void describe(struct sc_round *r, int tier, struct sc_offsets rows, struct sc_err *err)
 {
-	struct sc_err *err = &r->loss;
-
 	if (tier == SC_RETAIN_LOCAL && r->unrepaired.code && r->unrepaired.last >= rows.first) {
 		*err = r->unrepaired;
 	} else {
@@ -628,6 +629,37 @@ static void describe(struct sc_round *r, int tier, struct sc_offsets rows)
 		sc_err_cause(err, SC_CAUSE_DAMAGED);
 }
 
+/* The offset below which the round has removed local rows. */
+static uint64_t removed_next(const struct sc_round *r)
+{
+	uint64_t next = 0;
+
+	for (size_t i = 0; i < r->count; i++)
+		if (r->done[i].act == SC_SEAL_REMOVED)
+			next = r->done[i].segment.last + 1;
+	return next;
+}
+
+/* A dry run only warns of the damage that would fail the real one. */
+static void foresee_damage(struct sc_round *r)
+{
+	const struct sc_ranges *found = r->target->damage.found;
+	const struct sc_offsets *local = sc_ranges_find(&found[SC_RETAIN_LOCAL], removed_next(r));
+	struct sc_err warning;
+
+	if (r->loss.code || r->archive_failed || sc_round_stopped(r))
+		return;
+	if (local)
+		describe(r, SC_RETAIN_LOCAL, *local, &warning);
+	else if (found[SC_RETAIN_ARCHIVE].count && r->uploaded)
+		describe(r, SC_RETAIN_ARCHIVE, found[SC_RETAIN_ARCHIVE].items[0], &warning);
+	else
+		return;
+	r->foresees_damage = true;
+	if (r->o->store.warn)
+		r->o->store.warn(&warning);
+}
+
 int sc_heal_finish(struct sc_round *r, struct sc_err *err)
 {
 	struct sc_damage *damage = &r->target->damage;
@@ -636,6 +668,8 @@ int sc_heal_finish(struct sc_round *r, struct sc_err *err)
 	struct sc_log_state state;
 	int rc;
 
+	if (r->o->dry_run)
+		foresee_damage(r);
 	if (!heals(r))
 		return 0;
 	rc = sc_log_state(r->target->log, &state, err);
@@ -649,9 +683,9 @@ int sc_heal_finish(struct sc_round *r, struct sc_err *err)
 		archived->count = 0;
 	r->target->loss_accepted |= r->uploaded || r->no_archive || r->shared;
 	if (local->count && !r->suspects.count)
-		describe(r, SC_RETAIN_LOCAL, local->items[0]);
+		describe(r, SC_RETAIN_LOCAL, local->items[0], &r->loss);
 	else if (archived->count && (r->uploaded || r->shared) && !sc_round_stopped(r))
-		describe(r, SC_RETAIN_ARCHIVE, archived->items[0]);
+		describe(r, SC_RETAIN_ARCHIVE, archived->items[0], &r->loss);
 	rc = sc_damage_write(r->target->log, damage, err);
 	/* An owner has done this before it archived the record. After a failure, a copy may yet exist. */
 	if (rc == 0 && may_have_news(r) && (r->no_archive || !sc_round_wants_archive(r)))

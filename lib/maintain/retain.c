@@ -265,6 +265,11 @@ static int make_plan(struct sc_round *r, struct plan *p, struct sc_err *err)
 	return rc;
 }
 
+static bool has_last_copy(const struct plan *p, const struct sc_sealed *segment)
+{
+	return sc_gate_first_last_copy(&p->removal, segment->first) <= segment->last;
+}
+
 /* Whether a doubted limit takes part in deleting old last copies. */
 static bool endangers_rows(const struct sc_round *r, const struct plan *p)
 {
@@ -274,7 +279,7 @@ static bool endangers_rows(const struct sc_round *r, const struct plan *p)
 
 	for (size_t i = 0; i < MIN(due, p->count); i++)
 		if (l->items[i].first_us < r->now_us - SC_DOUBT_AGE_US &&
-		    sc_gate_first_last_copy(&p->removal, l->items[i].first) <= l->items[i].last)
+		    has_last_copy(p, &l->items[i]))
 			return true;
 	return false;
 }
@@ -325,6 +330,7 @@ static void note_removed(struct sc_round *r, const struct plan *p)
 							  : i < by_size ? "size"
 									: "rows",
 						   .foreseen = is_foreseen(r, before, &l->items[i]),
+						   .last_copy = has_last_copy(p, &l->items[i]),
 						   .unarchived = archive_lacks(r, &l->items[i]) });
 	for (size_t i = p->count; i < l->count && !r->held_foreseen; i++)
 		r->held_foreseen = is_foreseen(r, before, &l->items[i]);
@@ -429,19 +435,27 @@ static bool may_stay_unsealed(const struct sc_log *log)
 	return !sc_log_store(log) && access(tables, F_OK) < 0;
 }
 
-/* Adds the command that moves rows to an archive, until half of the log's BYTES remain. */
+/*
+ * Adds the command that moves rows to an archive, until half of the log's BYTES remain. If they are
+ * ALL_ACTIVE, their journal can go only after another one has been started.
+ */
 static void advise_archive(const struct sc_round *r, bool has_archive, uint64_t bytes,
-			   struct sc_bytes *advice)
+			   bool all_active, struct sc_bytes *advice)
 {
 	const char *path = SC_WORD(r->target->path);
 	const uint64_t keep_kib = MAX(bytes / 2 / 1024, 1);
 
 	sc_bytes_putf(advice,
-		      "to lose no row, move the oldest to %s: sc-seal %s --archive DIR --ship "
-		      "--keep-local %" PRIu64 "%s; or ",
+		      "to lose no row, %smove the oldest to %s: sc-seal %s --archive DIR --ship "
+		      "%s--keep-local %" PRIu64 "%s; ",
+		      all_active ? "free 64 KiB for a new journal, and " : "",
 		      has_archive ? "the log's archive" : "another disk", path,
-		      keep_kib < 1024 ? keep_kib : keep_kib / 1024,
+		      all_active ? "--force " : "", keep_kib < 1024 ? keep_kib : keep_kib / 1024,
 		      keep_kib < 1024 ? "KiB" : "MiB");
+	/* Recorded before there is an archive, the limit would let another job delete last copies. */
+	if (sc_settings_of(r->target->log)->retention.tiers[SC_RETAIN_LOCAL].recorded)
+		sc_bytes_puts(advice, "then record that limit as it advises, and repeat it; ");
+	sc_bytes_puts(advice, "or ");
 }
 
 bool sc_round_make_room(struct sc_round *r, struct sc_err *full)
@@ -454,17 +468,21 @@ bool sc_round_make_room(struct sc_round *r, struct sc_err *full)
 	struct sc_err ignored;
 	char text[sizeof(full->whole_next) / 2];
 	struct sc_bytes advice = sc_bytes_fixed(text, sizeof(text));
+	bool has_journal;
 
 	if (sc_log_state(log, &state, &ignored) < 0 ||
 	    sc_archive_status(log, &status, &ignored) < 0)
 		return false;
+	has_journal = !state.segments &&
+		      sc_seal_oldest_journal(r->target->seal, &journal, &ignored) == 1;
 	if (!r->o->ship_given && (state.segments || may_stay_unsealed(log)) &&
 	    sc_log_usage(log, &usage, &ignored) == 0)
 		advise_archive(r, status.has_archive,
-			       state.segments ? usage.segment_bytes : state.bytes, &advice);
-	if (state.segments && advice.len && !sc_keep_has_limit(&r->keep))
+			       state.segments ? usage.segment_bytes : state.bytes,
+			       !state.segments && !has_journal, &advice);
+	if (advice.len)
 		sc_err_next(full, "%.*sfree some disk space and retry", (int)advice.len, text);
-	if (state.segments || sc_seal_oldest_journal(r->target->seal, &journal, &ignored) != 1)
+	if (!has_journal)
 		return false;
 	if (r->o->ship_given && !r->o->starts_table && may_stay_unsealed(log) &&
 	    evict_journal(r, &journal, &state))

@@ -80,6 +80,7 @@ struct sc_round_step {
 	const char *why;
 	bool foreseen;            /* in a dry run, before it is made: its size is an estimate */
 	bool unarchived;          /* removed although the archive does not have it */
+	bool last_copy;           /* removed with rows that have no other known copy */
 	bool shipped;             /* expired rows that were in no segment */
 	bool partly;              /* lost only where it cannot be read */
 	int tier;                 /* of a repair: SC_RETAIN_LOCAL or SC_RETAIN_ARCHIVE */
@@ -142,6 +143,7 @@ struct sc_round {
 	bool shipped;             /* shipping was asked for and succeeded */
 	bool loss_only;           /* the round's only error is a loss or damage on record */
 	struct sc_err loss;       /* that error; code 0: none */
+	bool foresees_damage;     /* a dry run has warned of damage that no copy can repair */
 	struct sc_sealed held;    /* the sum of the segments that there are then: in a dry run as they would be */
 	size_t held_count;
 	bool held_foreseen;       /* some of them are not made yet */

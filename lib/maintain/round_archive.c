@@ -105,11 +105,12 @@ bool sc_round_has_unshipped(const struct sc_round_target *t)
 	       (sc_log_state(t->log, &state, NULL) < 0 || state.next_offset != t->shipped_next);
 }
 
-static bool is_loss_listed(const struct sc_round *r, const struct sc_archive_step *step)
+/* A dry run changes nothing, so each attempt meets the same work. */
+static bool is_listed(const struct sc_round *r, int act, const struct sc_sealed *segment)
 {
 	for (size_t i = 0; i < r->count; i++)
-		if (r->done[i].act == SC_ROUND_LOST && r->done[i].segment.first == step->first &&
-		    r->done[i].segment.last == step->last)
+		if (r->done[i].act == act && r->done[i].segment.first == segment->first &&
+		    r->done[i].segment.last == segment->last)
 			return true;
 	return false;
 }
@@ -136,7 +137,8 @@ static void on_archive_step(void *arg, const struct sc_archive_step *step)
 						    NULL) < 0;
 		return;
 	}
-	if (r->o->dry_run && step->act == SC_ARCHIVE_LOST && is_loss_listed(r, step))
+	if (r->o->dry_run && (step->act == SC_ARCHIVE_LOST || step->act == SC_ARCHIVE_UPLOADED) &&
+	    is_listed(r, acts[step->act], &segment))
 		return;
 	/* it would have become a part of another one before */
 	for (size_t i = 0; r->o->dry_run && step->act != SC_ARCHIVE_REMOVED && i < r->count; i++)
@@ -167,6 +169,8 @@ static int foresee(struct sc_round *r, struct sc_err *err)
 
 		if (sc_trimmed_is_unarchived(sc_archive_of(r->target->archiver), &state))
 			segment.first = MAX(segment.first, state.floor);
+		if (is_listed(r, SC_ROUND_UPLOADED, &segment))
+			continue;
 		if (r->done[i].act == SC_SEAL_SEALED ||
 		    (r->done[i].act == SC_SEAL_COMPACTED &&
 		     !sc_archive_holds(sc_archive_of(r->target->archiver), &segment)))
@@ -367,6 +371,16 @@ static int cut_trimmed(struct sc_round *r, struct sc_err *err)
 	return 0;
 }
 
+/* The seal of follow_up. A dry run lists its uploads only once, so this comes before them. */
+static int foresee_seal(struct sc_round *r, struct sc_err *err)
+{
+	if (r->force || count_steps(r, SC_SEAL_SEALED) ||
+	    !sc_archive_needs_seal(r->target->archiver, r->o->ship_given))
+		return 0;
+	r->force = true;
+	return sc_round_seal(r, err);
+}
+
 /* True if it has deleted an object. */
 static bool expire_for_space(struct sc_round *r, const struct sc_archive_options *options)
 {
@@ -473,6 +487,8 @@ static int exchange(struct sc_round *r, const struct sc_archive_options *options
 	for (int i = 0; i < ATTEMPTS && again == 1; i++) {
 		(void)sc_round_record_damage(r, sc_archive_of(archiver));
 		rc = cut_trimmed(r, err);
+		if (rc == 0 && r->o->dry_run)
+			rc = foresee_seal(r, err);
 		if (rc == 0)
 			rc = push(r, options, err);
 		*ret_pushed = rc == 0 && !sc_round_stopped(r);

@@ -18,6 +18,8 @@ mount_small() {
 
 long_rows() { seq "$1" | sed "s/.*/\"& $(printf %01000d 0)\"/"; } # COUNT
 
+random_rows() { head -c 3000000 /dev/urandom | base64 | sed 's/.*/"&"/'; }
+
 fill() {
 	mount_small
 	long_rows 25000 >input
@@ -74,7 +76,7 @@ fill() {
 @test "on a full disk, a limit that the log overrides is reported, and can be recorded" {
 	mount_small
 	sc-log create -q small/t --keep-local 30d
-	head -c 3000000 /dev/urandom | base64 | sed 's/.*/"&"/' | sc-log append small/t >stored
+	random_rows | sc-log append small/t >stored
 	sc-seal small/t --force --level 1
 	cat /dev/zero >small/ballast || :
 	run -0 sc-seal small/t --archive A --ship --keep-local 1M
@@ -82,6 +84,34 @@ fill() {
 	eval "$(grep -o 'sc-log migrate.*' <<<"$output")"
 	sc-seal small/t --archive A --ship --keep-local 1M
 	long_rows 100 | sc-log append small/t >>stored
+	sc-catchup small/t | cmp - stored
+}
+
+@test "the advice frees a full disk although the log records a limit" {
+	mount_small
+	sc-log create -q small/t --keep-local 30d
+	random_rows | sc-log append small/t >stored
+	sc-seal small/t --force --level 1
+	echo 1 | sc-log append small/t >>stored
+	cat /dev/zero >small/ballast || :
+	run -74 sc-seal small/t --force
+	[[ $output == *'to lose no row'*'record that limit'* ]]
+	advice=$(grep -o 'sc-seal small[^;]*' <<<"${output/DIR/A}")
+	eval "$($advice 2>&1 | grep -o 'sc-log migrate.*')"
+	$advice
+	long_rows 500 | sc-log append small/t >>stored
+	sc-catchup small/t | cmp - stored
+}
+
+@test "the advice frees a full disk of the active journal" {
+	mount_small
+	random_rows | sc-log append --create small/t >stored
+	cat /dev/zero >small/ballast || :
+	run -74 --separate-stderr sc-seal small/t --force --json
+	reported '.next | startswith("to lose no row, free 64 KiB")'
+	truncate -s -64K small/ballast
+	follow sc-seal 's/;.*//; s/DIR/A/'
+	long_rows 500 | sc-log append small/t >>stored
 	sc-catchup small/t | cmp - stored
 }
 

@@ -52,6 +52,7 @@ foresees() {
 	diff <(files) - <<<"$before"
 	sc-seal t "${@:2}" --json | jq "$actions" | diff would -
 	grep -q "$1" plan
+	[[ $(<plan) != *'cannot repair'* ]]
 }
 
 @test "a terminal gets a line for each log, with the limits that deleted; cron and -q get none" {
@@ -61,8 +62,8 @@ foresees() {
 	echo 4 | sc-log append -q t
 	run -0 on_terminal sc-seal t idle -A A --force --keep-local 7d --keep-local 1G '>stdout'
 	[[ ${#lines[@]} == 2 && ! -s stdout ]]
-	[[ $output == *"'t': sealed row 4; uploaded rows 1 to 4; deleted the local copy of rows 1 to 2 (--keep-local 7d); "* ]]
-	[[ $output == *'deleted the archived copy of row 1 (recorded --keep-archive 30d)'* ]]
+	[[ $output == *"'t': sealed row 4; uploaded rows 1 to 4; deleted the archived copy of row 1 (recorded --keep-archive 30d); "* ]]
+	[[ $output == *'deleted the only copy of row 1; deleted the local copy of row 2 (--keep-local 7d)'* ]]
 	[[ $output == *"'idle': nothing was sealed, uploaded or deleted"* ]]
 	echo 5 | sc-log append -q t
 	[[ $(on_terminal sc-seal t -A A --ship) == *"'t': shipped row 5" ]]
@@ -71,19 +72,70 @@ foresees() {
 	equal "$(sc-seal v -A A --ship --keep-local 7d --keep-archive 30d 2>&1)" ''
 }
 
-@test "6m draws a warning wherever it limits a last copy, and only there" {
+@test "at a terminal, 6m draws a warning wherever it limits a last copy, and only there" {
 	sc-log create t
 	sc-log create u
 	sc-seal u -A A
 	for limit in 6m 6M; do
 		for command in 'sc-seal t' 'sc-seal t -d' 'sc-seal u --drop-unarchived' 'sc-log migrate t --dry-run' "sc-log create $limit"; do
-			run -0 $command --keep-local $limit
+			run -0 on_terminal "$command" --keep-local $limit
 			[[ $output == *'warning: check --keep-local'*'6mo for months'* ]]
 		done
 	done
-	for limit in 6min 6MiB 6mo 100M; do equal "$(sc-seal t --keep-local $limit 2>&1)" ''; done
-	equal "$(sc-seal u --keep-local 6m 2>&1)" ''
-	[[ $(sc-log migrate u --keep-local 6m 2>&1) != *warning* ]]
+	for limit in 6min 6MiB 6mo 100M; do [[ $(on_terminal sc-seal t --keep-local $limit) != *warning* ]]; done
+	[[ $(on_terminal sc-seal u --keep-local 6m) != *warning* ]]
+	[[ $(on_terminal sc-log migrate u --keep-local 6m) != *warning* ]]
+}
+
+@test "cron is warned once, even with -q, before 6m deletes old last copies" {
+	for quiet in '' -q; do
+		aged t$quiet
+		aged u$quiet
+		sc-seal t$quiet -A A --keep-archive 7d
+		interrupt sc-log migrate t$quiet $quiet --keep-local 6m
+		for command in {'sc-log migrate','sc-seal -A A'}" t$quiet --keep-local" "sc-seal -A A u$quiet --keep-archive"; do
+			run -0 $command 6m $quiet
+			equal "$(grep -c '6mo for months' <<<"$output")" 1
+			[[ $output != *Ctrl-C* ]]
+		done
+	done
+}
+
+@test "cron is not warned of a local limit that deletes no old last copy" {
+	aged t
+	equal "$(sc-seal t --keep-local 20M 2>&1)" ''
+	equal "$(sc-seal t -A A --keep-local 30m 2>&1)" ''
+	echo "[null,\"$(date -d -2hours +%s)\",1]" | sc-log append -q --create --mirror u
+	equal "$(sc-seal u --force --keep-local 30m 2>&1)" ''
+	equal "$(count u)" 0
+	[[ $(sc-log migrate u --keep-local 30m 2>&1) != *warning* ]]
+}
+
+@test "the summary tells last copies from archived ones" {
+	aged t
+	sc-seal t -A A --keep-archive 7d
+	echo 4 | sc-log append -q t
+	run -0 on_terminal sc-seal t --force --drop-unarchived --keep-local 1B
+	[[ $output == *'only copy of rows 1 to 2; deleted the local copy of row 3; deleted the only copy of row 4 ('* ]]
+}
+
+@test "the advised migration repeats the limits as they were typed" {
+	sc-log create -q t --keep-local 30d
+	for limits in '--keep-local 6m' '--keep-local 6min --keep-local 20MiB --keep-rows 5'; do
+		advice=$(on_terminal sc-seal t "$limits" | grep -o 'sc-log migrate.*')
+		equal "$advice" "sc-log migrate t $limits"
+	done
+	[[ $(on_terminal "$advice") != *warning* ]]
+}
+
+@test "a dry run warns of damage that fails the real run" {
+	aged t
+	rm "$(segment t 2)"
+	run -0 sc-seal t -d
+	[[ $output == *warning*'offset 2'*--accept-loss* && $output != *'nothing to do'* ]]
+	run -65 sc-seal t
+	sc-seal t --accept-loss
+	[[ $(sc-seal t -d 2>&1) == *'nothing to do' ]]
 }
 
 @test "Ctrl-C saves old last copies from 6m" {
@@ -165,7 +217,16 @@ foresees() {
 	foresees 'would repair the archived copy' -A A --scrub 0
 	flip A/t/log.json
 	foresees "would repair the archive's log.json" -A A --scrub 0
+	flip t/log.json
+	foresees 'would repair log.json' -A A
 	whole 3000
+}
+
+@test "a dry run foresees the repair of shipped rows" {
+	seq 100 | sc-log append -q --create t
+	sc-seal t -A A --ship
+	flip A/t/journal/*.blocks 300
+	foresees 'would repair the archived copy' -A A --ship --scrub 0
 }
 
 @test "a dry run foresees an accepted loss in the archive" {

@@ -257,15 +257,19 @@ static void tell_files(struct sc_archive *archive, const struct sc_archive_optio
 }
 
 /* A dry run expects the log to repair the objects whose rows it still has. */
-static int foresee_remaining(const struct sc_archive *archive, struct sc_damage *damage,
+static int foresee_remaining(const struct sc_archive *archive,
+			     const struct sc_archive_options *options, struct sc_damage *damage,
 			     struct sc_err *err)
 {
 	int rc = 0;
 
 	for (size_t i = 0; rc == 0 && i < archive->damaged.count; i++) {
 		const struct sc_archive_item *item = &archive->damaged.items[i];
+		const bool is_in_log = item->first >= sc_settings_of(archive->log)->floor.offset;
 
-		if (item->first < sc_settings_of(archive->log)->floor.offset &&
+		if (is_in_log && item->piece)
+			sc_archive_tell(options, SC_ARCHIVE_REPAIRED, item->first, item->last, 0);
+		if (!is_in_log &&
 		    !sc_damage_tolerates(damage, SC_RETAIN_ARCHIVE, item->first, item->last + 1))
 			rc = sc_ranges_add(&damage->found[SC_RETAIN_ARCHIVE], item->first,
 					   item->last + 1, err);
@@ -283,7 +287,7 @@ int sc_archive_settle_damage(struct sc_archiver *archiver, const struct sc_archi
 
 	tell_files(&archiver->archive, options);
 	if (archiver->archive.dry)
-		return foresee_remaining(&archiver->archive, damage, err);
+		return foresee_remaining(&archiver->archive, options, damage, err);
 	for (size_t i = 0; i < damaged->count; i++) {
 		const struct sc_archive_item item = damaged->items[i];
 		int settled = rc < 0 ? 0 : retire(archiver, &item, err);

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <poll.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/clock.h"
 #include "base/parse.h"
@@ -76,6 +77,8 @@ void sc_doubt_pause(const struct sc_doubt *doubt, int tier, const char *path)
 
 	if (!sc_says(SC_WARNING)) /* -q has hidden the reason */
 		sc_say_loss(&doubt->warning);
+	if (!isatty(STDERR_FILENO))
+		return;
 	sc_say(SC_LOSS,
 	       "log '%s': applying %s to rows that are over a day old in %d seconds; press Ctrl-C "
 	       "to keep them",

@@ -22,7 +22,10 @@ struct sc_doubt {
  * not by cron, also doubts any age of an archive below a day.
  */
 bool sc_doubt_find(const struct sc_opt_list *list, int tier, bool once, struct sc_doubt *doubt);
-/* For a terminal: announces that rows of the log at PATH will go, and waits ten seconds or for a stop signal. */
+/*
+ * Old last copies of the log at PATH are about to go. Prints the warning if -q has hidden it. At a terminal, it
+ * then waits ten seconds or for a stop signal.
+ */
 void sc_doubt_pause(const struct sc_doubt *doubt, int tier, const char *path);
 
 #endif
