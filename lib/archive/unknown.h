@@ -4,7 +4,7 @@
 
 #include "archive/record.h"
 
-/* Whether LOG's record is damaged, or is missing although sc-seal has used or tried an archive. */
+/* Whether LOG's record is damaged, or is missing although sc-seal has used an archive. */
 bool sc_archive_is_unknown(struct sc_log *log);
 
 #endif

@@ -50,6 +50,7 @@ log_and_server_advise() {
 	is_silent 0 sc-catchup t --cursor c --start earliest
 	advises sc-catchup t --reverse
 	run ! sc-seal t --archive A
+	run ! sc-seal t --archive nodir
 	advises sc-catchup t -q
 	log_and_server_advise
 	serve replaying t --replay-archive
@@ -62,6 +63,10 @@ log_and_server_advise() {
 		sc-seal u --force --keep-rows 1
 	done
 	is_silent 10 sc-catchup u
+	for _ in 1 2; do
+		run ! sc-seal u --archive nodir
+		is_silent 10 sc-log read -q u
+	done
 	serve server u
 	is_silent 10 sc-sub "$url/u" --catch-up --from earliest --until-end
 }

@@ -99,6 +99,7 @@ int sc_holdings_refuse_other(const struct sc_archive *archive, const struct sc_a
 bool sc_archive_has_newer_limits(const struct sc_archive *archive);
 void sc_archive_status_fail(const struct sc_archive *archive, enum sc_cause cause);
 void sc_archive_status_fail_unowned(const struct sc_log *log); /* does nothing if it has a claim */
+bool sc_archive_status_had_archive(const struct sc_log *log); /* a failed first attempt does not count */
 void sc_archive_status_fail_first(const struct sc_log *log); /* does nothing if it has an archive */
 /* The log is a backup that has skipped offsets in a restore, but does not own the archive. */
 bool sc_archive_awaits_takeover(const struct sc_archive *archive);

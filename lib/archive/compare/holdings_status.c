@@ -5,6 +5,7 @@
  * It is overwritten in place, and never synced. Without it, shipped rows count as unarchived.
  */
 #include <sys/param.h>
+#include <unistd.h>
 
 #include "archive/compare/compare_internal.h"
 #include "log/report/losses.h"
@@ -16,6 +17,8 @@
 
 /* PROBLEM is the number of lost ranges, or a shifted cause. */
 enum { SHIPPED_NEXT, BYTES, PROBLEM, NUMBERS };
+/* Under NO_OWNER: 1 if the file has replaced that of an archive. */
+enum { HAD_ARCHIVE = BYTES };
 
 /* The owner's name ties the file to one claim of one archive. */
 static void read_state(const struct sc_log *log, const struct sc_archive_record *record,
@@ -81,7 +84,10 @@ void sc_archive_status_fail(const struct sc_archive *archive, enum sc_cause caus
 	struct sc_archive_record stored = { .epoch = 0 };
 	const int rc = sc_archive_record_read(archive->log, &stored, NULL);
 
-	save_problem(archive->log, rc == 0 ? &stored : &archive->record, cause);
+	if (rc == 0 && !stored.url[0])
+		sc_archive_status_fail_first(archive->log);
+	else
+		save_problem(archive->log, rc == 0 ? &stored : &archive->record, cause);
 	sc_archive_record_done(&stored);
 }
 
@@ -94,13 +100,25 @@ void sc_archive_status_fail_unowned(const struct sc_log *log)
 	sc_archive_record_done(&record);
 }
 
+bool sc_archive_status_had_archive(const struct sc_log *log)
+{
+	uint64_t saved[NUMBERS];
+	char path[PATH_MAX];
+
+	sc_stored_read_numbers(log, STATE_FILE, NO_OWNER, saved, NUMBERS);
+	sc_log_file(log, path, STATE_FILE);
+	return saved[PROBLEM] ? saved[HAD_ARCHIVE] != 0 : access(path, F_OK) == 0;
+}
+
 void sc_archive_status_fail_first(const struct sc_log *log)
 {
+	const uint64_t now[NUMBERS] = {
+		[HAD_ARCHIVE] = sc_archive_status_had_archive(log), [PROBLEM] = 1
+	};
 	struct sc_archive_record record = { .epoch = 0 };
 
 	if (sc_archive_record_read(log, &record, NULL) == 0 && !record.url[0])
-		sc_stored_write_numbers(log, STATE_FILE, NO_OWNER,
-					(uint64_t[NUMBERS]){ [PROBLEM] = 1 }, NUMBERS);
+		sc_stored_write_numbers(log, STATE_FILE, NO_OWNER, now, NUMBERS);
 	sc_archive_record_done(&record);
 }
 
