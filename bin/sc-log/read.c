@@ -37,6 +37,7 @@ const struct sc_opt tail_options[] = {
 	  .kind = SC_OPT_TEXT,
 	  .arg = "N",
 	  .into = INTO(lines),
+	  .seen = INTO(lines_given),
 	  .standard = "10",
 	  .help = "start N rows before the end, or with +N at offset N" },
 	{ .name = "last",
@@ -44,6 +45,7 @@ const struct sc_opt tail_options[] = {
 	  .kind = SC_OPT_TEXT,
 	  .arg = "N",
 	  .into = INTO(lines),
+	  .seen = INTO(lines_given),
 	  .standard = "10",
 	  .help = "the same as --lines" },
 	SC_WHERE_OPTION(struct read_opts, rows),
@@ -141,5 +143,6 @@ int run_tail(const void *given, char *const *operands, struct sc_err *err)
 		o.rows.range = (struct sc_range){ .from_given = true, .from = n > 1 ? n : 0 };
 	else
 		o.rows.last = n < INT64_MAX ? (int64_t)n : INT64_MAX;
+	o.rows.last_is_default = !o.lines_given;
 	return print_rows(o, operands, err);
 }

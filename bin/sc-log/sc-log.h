@@ -87,6 +87,7 @@ struct read_opts {
 	bool follow, contiguous;
 	const char *archive;
 	const char *lines; /* tail only */
+	bool lines_given;
 };
 extern const struct sc_opt tail_options[];
 struct verify_opts { struct sc_common common; uint64_t from, to; bool to_given; };

@@ -266,7 +266,7 @@ static void warn_of_removed(struct sc_history *h, const struct sc_selection *row
 
 	if (may_warn && sc_selection_is_from_earliest(rows))
 		h->warned_of_removed = sc_advise_unknown_archive(h, from);
-	if (!is_relative || !may_warn || !may_match_removed(h, rows, from))
+	if (!is_relative || rows->last_is_default || !may_warn || !may_match_removed(h, rows, from))
 		return;
 	h->warned_of_removed = true;
 	sc_advise_removed(h, rows, from);

@@ -23,6 +23,7 @@ struct sc_selection {
 	const char *latest;  /* for history/latest.h; may be NULL */
 	int64_t within_ms;
 	double speed;        /* for history/pace.h; 0: not given */
+	bool last_is_default; /* the user did not ask for that many rows */
 	bool within_given, payload, times;
 };
 
