@@ -82,10 +82,11 @@ static bool has_content(const char *path)
 static void warn_of_takeover(const struct sc_consumer_options *o, const struct sc_status *last,
 			     uint64_t finished)
 {
-	/* A replay may begin with the very row on which the job is stuck. */
-	const bool hides_failure = last->failing && !has_content(o->cursor);
+	enum sc_run_cursor cursor = SC_RUN_NO_CURSOR;
 
-	if (hides_failure || (o->cursor && sc_jobs_is_takeover(last, finished)))
+	if (o->cursor)
+		cursor = has_content(o->cursor) ? SC_RUN_SAVED_CURSOR : SC_RUN_NEW_CURSOR;
+	if (sc_jobs_is_takeover(sc_jobs_last_run(last), finished, cursor))
 		sc_say(SC_WARNING, SC_JOBS_TAKEOVER, o->name, last->finished + 1, finished + 1);
 }
 

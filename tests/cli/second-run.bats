@@ -59,6 +59,30 @@ teardown() { sc_teardown; }
 	done
 }
 
+@test "sc-sub warns of such a replay too, with or without a cursor" {
+	local row cursor
+
+	serve server t
+	for row in 1 2; do
+		set -- sc-sub "$url/t" --name "jöb $row%" --until-end
+		for _ in first second; do
+			run -1 "$@" -c "live$row" --start earliest -e "grep -v $row"
+			[[ $output != *'takes over'* ]]
+		done
+		for cursor in "again$row" ''; do
+			run -0 "$@" ${cursor:+-c "$cursor"} --since 1h -e true
+			[[ $output == *"'jöb $row%' was left at offset $row, and this run takes over its name at offset 1"* ]]
+			run -1 "$@" -c "live$row" -e "grep -v $row"
+		done
+		sc-sub "$url/t" --since 1h --until-end -e true
+		run -2 sc-log check --levels t
+		for _ in repaired idle; do
+			run -0 "$@" -c "live$row" -e true
+			[[ $output != *'takes over'* ]]
+		done
+	done
+}
+
 @test "a server warns when a replay takes over a failed job's name" {
 	serve server t
 	run -1 sc-sub "$url/t" -c live --name job --start earliest --until-end -e 'grep -v 2'

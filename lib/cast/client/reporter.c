@@ -1,7 +1,13 @@
 /* cast/client/reporter.c: see cast/client/reporter.h. */
 #include "cast/client/reporter.h"
 
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
 #include "base/clock.h"
+#include "base/hex.h"
+#include "base/sys.h"
 #include "net/http/client/httphead.h"
 
 #define FINAL_MS 5000
@@ -126,8 +132,58 @@ int sc_reporter_init(struct sc_reporter *r, struct sc_pipe *pipe,
 	return sc_timer_new(pipe->loop, on_timer, r, &r->timer, err);
 }
 
+int sc_reporter_connect(struct sc_reporter *r, struct sc_client_options connection,
+			const struct sc_client_hooks *hooks, struct sc_err *err)
+{
+	char text[sizeof(SC_CONSUMER_HEADER ": ") + 3 * sizeof(r->report.name)];
+	struct sc_bytes header = sc_bytes_fixed(text, sizeof(text));
+	const char **headers;
+	int rc;
+
+	if (!r->report.name[0])
+		return sc_pipe_connect(r->pipe, &connection, hooks, err);
+	headers = sc_calloc(connection.header_count + 1, sizeof(*headers));
+	if (!headers)
+		return sc_err_nomem(err, "cannot connect");
+	for (size_t i = 0; i < connection.header_count; i++)
+		headers[i] = connection.headers[i];
+	sc_bytes_putf(&header, SC_CONSUMER_HEADER ": ");
+	sc_percent_encode(&header, sc_span_str(r->report.name), "-._");
+	headers[connection.header_count++] = sc_bytes_str(&header);
+	connection.headers = headers;
+	rc = sc_pipe_connect(r->pipe, &connection, hooks, err);
+	free(headers);
+	return rc;
+}
+
+void sc_reporter_start(struct sc_reporter *r, const struct sc_cursor *cursor, uint64_t first)
+{
+	enum sc_run_cursor kind = SC_RUN_NO_CURSOR;
+	const struct sc_last_run last = r->last_run;
+	char text[512];
+
+	if (!last.exists || !first)
+		return;
+	r->last_run.exists = false;
+	if (cursor)
+		kind = sc_cursor_exists(cursor) ? SC_RUN_SAVED_CURSOR : SC_RUN_NEW_CURSOR;
+	/* The server counts the rows that it filtered out as finished, but the cursor does not. */
+	if (r->is_filtered && kind == SC_RUN_SAVED_CURSOR && first <= last.finished)
+		return;
+	if (!sc_jobs_is_takeover(last, first - 1, kind))
+		return;
+	snprintf(text, sizeof(text), SC_JOBS_TAKEOVER, r->report.name, last.finished + 1, first);
+	sc_pipe_warning(r->pipe, text);
+}
+
 void sc_reporter_opened(struct sc_reporter *r, const struct sc_client_opened *opened)
 {
+	const struct sc_httphead head = { .fields = opened->headers };
+	struct sc_span last_run;
+
+	/* After a greeting, the server may describe this very run. */
+	if (!r->greeted && sc_httphead_find(&head, SC_LAST_RUN_HEADER, 0, &last_run))
+		r->last_run = sc_progress_parse_last_run(last_run);
 	close_second(r);
 	r->offered = accepts_reports(opened);
 	r->server = sc_client_server(r->pipe->client);
@@ -138,6 +194,7 @@ void sc_reporter_greeted(struct sc_reporter *r, const struct sc_greeting *greeti
 {
 	r->greeted = sc_span_copy(r->report.stream_id, sizeof(r->report.stream_id),
 				  greeting->stream_id);
+	r->is_filtered = greeting->where.len > 0;
 	if (r->offered)
 		sc_timer_start(r->timer, 0);
 	if (r->offered || !r->report.name[0] || r->warned)

@@ -208,6 +208,7 @@ static int save_start(struct subscription *s, uint64_t first, struct sc_err *err
 {
 	struct sc_cursor *cursor = sc_delivery_cursor(s->delivery);
 
+	sc_reporter_start(&s->reporter, cursor, MAX(first, s->window.end));
 	if (!cursor || !first || s->query.early || sc_session_explicit(s->session))
 		return 0;
 	return sc_cursor_create(cursor, MAX(first, s->window.end) - 1, err);
@@ -698,7 +699,7 @@ static int set_up(struct subscription *s, struct sc_err *err)
 	if (connection.message_max >= SC_LINES_MESSAGE_MAX && !sc_query_needs_times(&s->query))
 		connection.product = SC_ENVELOPE_AGENT;
 	if (rc == 0)
-		rc = sc_pipe_connect(&s->pipe, &connection, &hooks, err);
+		rc = sc_reporter_connect(&s->reporter, connection, &hooks, err);
 	return rc;
 }
 

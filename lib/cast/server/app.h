@@ -27,6 +27,7 @@
 #include "cast/server/serve.h"
 #include "cast/server/survey.h"
 #include "cast/wire/target.h"
+#include "cast/wire/progress.h"
 #include "json/form.h"
 #include "net/loop/input.h"
 
@@ -195,6 +196,7 @@ struct sc_visit {
 	LIST_ENTRY(sc_visit) host_link, consumer_link;
 	struct sc_consumer *consumer;  /* NULL: it has reported no name */
 	struct sc_position position;   /* of a reporter; a subscriber has its own */
+	char fields[SC_PROGRESS_FIELDS_SIZE]; /* of the response to its upgrade */
 	char *authorization;           /* of its request; NULL without a token file */
 	bool limited;                  /* its token has a prefix */
 	bool knows_blocks;             /* the client has offered them */
@@ -241,6 +243,7 @@ void sc_publish_dismiss(struct sc_visit *visit);
 void sc_publish_replies(struct sc_host *host); /* the writer has some */
 
 /* consumers.c. VISIT is a subscriber or reporter of a log. */
+struct sc_last_run sc_consumers_last_run(const struct sc_host *host, struct sc_span encoded_name);
 void sc_consumers_message(struct sc_visit *visit, struct sc_span text);
 void sc_consumers_leave(struct sc_visit *visit); /* before its subscriber is freed */
 struct sc_reply sc_consumers_delete(struct sc_app *app, const struct sc_grant *grant,

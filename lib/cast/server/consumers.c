@@ -202,6 +202,24 @@ struct sc_reply sc_consumers_delete(struct sc_app *app, const struct sc_grant *g
 	return retire(host, sc_bytes_str(&name));
 }
 
+struct sc_last_run sc_consumers_last_run(const struct sc_host *host, struct sc_span encoded_name)
+{
+	char text[3 * SC_CONSUMER_NAME_MAX + 1], file[SC_STATUS_NAME_SIZE];
+	struct sc_bytes name = sc_bytes_fixed(text, sizeof(text));
+	struct sc_last_run last = { .exists = false };
+	struct sc_status status;
+
+	if (!encoded_name.len || sc_percent_decode(&name, encoded_name, 0) < 0 ||
+	    !sc_consumer_name_valid(sc_bytes_span(&name)))
+		return last;
+	status = sc_status_read(sc_log_path(host->log),
+				sc_status_of_consumer(sc_bytes_str(&name), file));
+	last = sc_jobs_last_run(&status);
+	if (sc_log_store(host->log)) /* it may have continued on another replica */
+		last.may_be_stale = true;
+	return last;
+}
+
 static struct sc_position *position_of(struct sc_visit *v)
 {
 	if (v->subscriber)
@@ -225,7 +243,7 @@ static void join(struct sc_visit *v, const struct sc_progress_report *report)
 	saved = &v->consumer->saved;
 	/* A healthy job may have finished rows before its first report. */
 	if (saved->failing && saved->started_us != report->run.started_us &&
-	    sc_jobs_is_takeover(saved, report->finished))
+	    sc_jobs_is_takeover(sc_jobs_last_run(saved), report->finished, SC_RUN_SAVED_CURSOR))
 		sc_app_say(v->app, SC_WARNING, "stream '%s': " SC_JOBS_TAKEOVER, v->host->name,
 			   name, saved->finished + 1, report->finished + 1);
 	v->consumer->retired = false;

@@ -378,7 +378,8 @@ static void on_upgrade(void *arg, struct sc_conn *conn, const struct sc_request 
 		if (v->sends_blocks)
 			reply->fields = SC_ENVELOPE_HEADER ": 1\r\n";
 	} else if (v && !r.target.publish && may_report(request, &r)) {
-		reply->fields = SC_PROGRESS_HEADER ": 1\r\n";
+		reply->fields = sc_progress_fields(sc_consumers_last_run(r.host, request->consumer),
+						   v->fields);
 		sc_conn_accept_reports(conn);
 	} else if (v) {
 		sc_conn_discard(conn);

@@ -1,8 +1,13 @@
 /* cast/wire/progress.c: see cast/wire/progress.h. */
 #include "cast/wire/progress.h"
 
+#include <inttypes.h>
+#include <stdio.h>
+
 #include "base/jsonw.h"
 #include "json/scan.h"
+
+#define ACCEPTS_REPORTS SC_PROGRESS_HEADER ": 1\r\n"
 
 int sc_progress_build(const struct sc_progress_report *report, struct sc_bytes *out)
 {
@@ -56,4 +61,30 @@ bool sc_progress_parse(struct sc_span text, struct sc_progress_report *ret_repor
 	r.run = parse_run(&value);
 	*ret_report = r;
 	return true;
+}
+
+const char *sc_progress_fields(struct sc_last_run last, char text[SC_PROGRESS_FIELDS_SIZE])
+{
+	if (!last.exists)
+		return ACCEPTS_REPORTS;
+	snprintf(text, SC_PROGRESS_FIELDS_SIZE,
+		 ACCEPTS_REPORTS SC_LAST_RUN_HEADER ": {\"finished\":%" PRIu64
+						    ",\"failing\":%s,\"stale\":%s}\r\n",
+		 last.finished, last.failing ? "true" : "false",
+		 last.may_be_stale ? "true" : "false");
+	return text;
+}
+
+struct sc_last_run sc_progress_parse_last_run(struct sc_span text)
+{
+	struct sc_last_run last = { .exists = false };
+	struct sc_json value;
+
+	if (sc_json_scan(text, &value, NULL) < 0 ||
+	    !sc_json_get_u64(&value, "finished", &last.finished))
+		return last;
+	last.exists = true;
+	last.failing = sc_json_get_true(&value, "failing");
+	last.may_be_stale = sc_json_get_true(&value, "stale");
+	return last;
 }

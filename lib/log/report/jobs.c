@@ -257,15 +257,26 @@ bool sc_jobs_update_consumer(struct sc_status *status, const struct sc_consumer_
 	return has_changed || was_failing != status->failing;
 }
 
-bool sc_jobs_is_takeover(const struct sc_status *status, uint64_t finished)
+struct sc_last_run sc_jobs_last_run(const struct sc_status *status)
 {
 	/* After a kill or a power cut, the report is older than the cursor. */
 	const bool may_be_stale = (status->end == SC_RUN_UNFINISHED && !status->failing) ||
 				  status->run_boot != this_boot();
 
-	if (!status->updated_us || status->retired)
+	return (struct sc_last_run){ .exists = status->updated_us && !status->retired,
+				     .failing = status->failing,
+				     .may_be_stale = may_be_stale,
+				     .finished = status->finished };
+}
+
+bool sc_jobs_is_takeover(struct sc_last_run last, uint64_t finished, enum sc_run_cursor cursor)
+{
+	/* A replay may begin with the very row on which the job is stuck. */
+	if (last.failing && cursor != SC_RUN_SAVED_CURSOR)
+		return true;
+	if (!last.exists || cursor == SC_RUN_NO_CURSOR)
 		return false;
-	return finished < status->finished || (finished > status->finished && !may_be_stale);
+	return finished < last.finished || (finished > last.finished && !last.may_be_stale);
 }
 
 static const char *served_name(const char *consumer, char name[SC_STATUS_NAME_SIZE])

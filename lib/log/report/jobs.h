@@ -56,8 +56,18 @@ struct sc_consumer_run {
 /* Applies the progress of RUN to a consumer's STATUS. Returns whether that needs to be written. */
 bool sc_jobs_update_consumer(struct sc_status *status, const struct sc_consumer_run *run,
 			     uint64_t finished, bool has_caught_up);
-/* Whether a run that starts after FINISHED seems to be another job than the one that left STATUS. */
-bool sc_jobs_is_takeover(const struct sc_status *status, uint64_t finished);
+/* Where the last run under a consumer's name stopped. */
+struct sc_last_run {
+	bool exists, failing;
+	bool may_be_stale; /* it may have finished more rows than it reported */
+	uint64_t finished;
+};
+
+enum sc_run_cursor { SC_RUN_NO_CURSOR, SC_RUN_NEW_CURSOR, SC_RUN_SAVED_CURSOR };
+
+struct sc_last_run sc_jobs_last_run(const struct sc_status *status);
+/* Whether a run that starts after FINISHED seems to be another job than LAST. */
+bool sc_jobs_is_takeover(struct sc_last_run last, uint64_t finished, enum sc_run_cursor cursor);
 /* Its arguments are the name, and the offsets at which the two jobs continue. */
 #define SC_JOBS_TAKEOVER \
 	"consumer '%s' was left at offset %" PRIu64 ", and this run takes over its name at offset %" PRIu64 \

@@ -39,6 +39,7 @@ struct sc_request {
 	struct sc_span origin, host, user_agent, accept; /* NULL data when absent, as above */
 	struct sc_span protocols;     /* Sec-WebSocket-Protocol */
 	struct sc_span last_event_id; /* of server-sent events */
+	struct sc_span consumer;      /* Sc-Consumer: see sc-wire(7) */
 	const char *peer;             /* "127.0.0.1:40812", "[::1]:40812", "unix" */
 	bool upgrade;                 /* asks for a WebSocket */
 	bool tls;
