@@ -251,7 +251,7 @@ DATA_FILES := feed.py dashboard.html $(SCRIPTS) \
 	$(call in_examples,*.json *.yml feeds/* books/*.options books/*.sql books/orderbook/*.py)
 C_EXAMPLES := $(notdir $(wildcard examples/c/*.c))
 # These keep their paths below share/doc/sc, so that the links between them work. Links to pages about the source become text.
-DOCUMENTS := README.md $(wildcard man/guide/*.md) examples/feeds/README.md examples/status-page.png tests/bench/README.md
+DOCUMENTS := README.md $(wildcard man/guide/*.md man/guide/*.png) examples/feeds/README.md examples/status-page.png tests/bench/README.md
 UNLINK_SOURCE := s,\[[a-z]+\]\(((lib|tests|examples)/README\.md)\),`\1` in the source,g
 GUIDE_LINKS := sc-tutorial.7 sc-cookbook.7 sc-operate.7 sc-books.7
 SYSTEMD_UNITS := $(notdir $(wildcard examples/systemd/sc-*))

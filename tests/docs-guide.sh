@@ -15,7 +15,7 @@ markdown() {
 	sed '1,/^## Before you start$/d' README.md
 	for file in "${chapters[@]}"; do
 		echo
-		sed '1s/.*/\U&/; /^Next: /d; /^<!-- .* -->$/d' "$file"
+		sed '1s/.*/\U&/; /^Next: /d; /^!\[/d; /^<!-- .* -->$/d' "$file"
 	done
 	printf '\n# SEE ALSO\n\nsc(7), sc-s3(7), sc-upgrade(7)\n'
 }

@@ -9,6 +9,7 @@
 #     wsmsg      wsmsg/                        PyPI: wsmsg.txt
 #     socketio   socketio/                     PyPI: socketio.txt
 #     clickhouse clickhouse/                   PyPI: clickhouse.txt
+#     dataframes dataframes/                   PyPI: dataframes.txt
 #     node       node/                         npm: package.json, with the hashes of package-lock.json
 #     durable    durable/                      npm: the same in durable/; conda-forge if the system's node is too old
 #     yjs        yjs/                          npm: the same in yjs/; with durable, whose node runs it
@@ -35,7 +36,7 @@
 #     java       java/                         Maven Central: java/jars.txt; needs mvn
 #
 # "quick" is venv, wsmsg and node, which need no micromamba. Without an argument, all sets but jq and those of the
-# release tier (autobahn, toolchain, java, glibc, compose, centrifuge, kubernetes) are installed.
+# release tier (autobahn, toolchain, java, glibc, compose, centrifuge, kubernetes, dataframes) are installed.
 # A set that is up to date is left alone and needs no network.
 set -euo pipefail
 
@@ -235,9 +236,9 @@ install_set() {
 		install_set venv
 		set_of python "$(cat "$here"/requirements*.txt <("$python" --version))" lay_python
 		;;
-	wsmsg)
+	wsmsg | dataframes)
 		install_set venv
-		overlay_set wsmsg
+		overlay_set "$1"
 		;;
 	socketio | clickhouse)
 		install_set python
@@ -296,7 +297,7 @@ install_set() {
 	*)
 		echo "$0: no set is named '$1'; use quick, venv, python, wsmsg, socketio, clickhouse, node, durable, yjs, s3," \
 			"seaweedfs, minio, porcupine, autobahn, promtool, mosquitto, toolchain, glibc, compose, rclone, etcd," \
-			"nchan, journal, nats, centrifuge, kubernetes, ntfy, postgresql, jq or java" >&2
+			"nchan, journal, nats, centrifuge, kubernetes, ntfy, postgresql, dataframes, jq or java" >&2
 		exit 64
 		;;
 	esac
