@@ -35,8 +35,8 @@ situations() {
 	cat <<-'END'
 		all;prices;--last 2;0 3 4;never;
 		all;aged;--last 1;0 3;never;
-		all;aged;--last 2;0 3;always;warning: *before offset 3 were removed and may match --last
-		ranged;aged;--since 2020-01-02;0 3;always;warning: *before offset 3 were removed and may match --since
+		all;aged;--last 2;0 3;always;before offset 3 were removed and may match --last
+		ranged;aged;--since 2020-01-02;0 3;always;before offset 3 were removed and may match --since
 		all;prices;--last 4 -w '.p < 100';0 2 3 4;always;missing or mistyped*tonumber[?]
 		all;prices;--last 4 -w '(.p | tonumber?) < 100';0 3 4;never;
 		all;prices;--last 4 -w '.q > 100';0 4;always;quoted number*tonumber[?]
@@ -56,7 +56,7 @@ situations() {
 		read sub;aged;--until 2020-01-04;0 3;always;@(--archive file://*/A/aged|--catch-up)
 		ranged;aged;--from 2;79;always;@(--archive file://*/A/aged|--catch-up)
 		tail;aged;;0 3;never;
-		tail;aged;-n 10;0 3;always;warning: *before offset 3 were removed
+		tail;aged;-n 10;0 3;always;before offset 3 were removed
 		tail;aged;-n +2;79;always;--archive file://*/A/aged
 		tail;aged;-n +1;0 3;loud;--archive file://*/A/aged
 	END
