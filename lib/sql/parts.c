@@ -11,6 +11,7 @@
 #include "log/hole.h"
 #include "log/seal/table_record.h"
 #include "sql/pitfalls.h"
+#include "sql/token.h"
 #include "table/infer.h"
 
 #define TRIED "cannot use"
@@ -58,6 +59,37 @@ static int reject(struct sc_sql_view *view, struct sc_sql_part *part, struct sc_
 	return fall_back(view, why, err);
 }
 
+int sc_sql_parts_verify(struct sc_sql_view *view, uint64_t from, uint64_t end, struct sc_err *err)
+{
+	struct sc_sql_cache cache = cache_of(view);
+	struct sc_err why;
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < view->part_count; i++) {
+		struct sc_sql_part *part = &view->parts[i];
+
+		if (!part->unverified || part->end <= from || part->from >= end)
+			continue;
+		part->unverified = false;
+		if (sc_sql_cache_verify(&cache, &part->file, part->fd, &why) < 0)
+			rc = reject(view, part, &why, err);
+	}
+	return rc;
+}
+
+/* Other scripts need every file, and verifying those now saves creating the views twice. */
+static bool defer_verification(struct sc_sql *sql, struct sc_sql_part *part)
+{
+	struct sc_span script = sc_span_str(sql->script);
+	bool may_have_range = sc_sql_contains(script, "where") &&
+			      sc_sql_contains(script, "_offset sc_time " SC_COLUMNS_TIME);
+
+	part->unverified = part->file.hashed &&
+			   (may_have_range || sc_sql_contains(script, "describe"));
+	sql->has_unverified |= part->unverified;
+	return part->unverified;
+}
+
 static int open_local(struct sc_sql_view *view, struct sc_sql_part *part, struct sc_err *err)
 {
 	struct sc_sql_cache cache = cache_of(view);
@@ -71,7 +103,8 @@ static int open_local(struct sc_sql_view *view, struct sc_sql_part *part, struct
 		sc_err_sys(&why, SC_E_IO, errno, TRIED);
 	else if ((uint64_t)st.st_size != part->file.size)
 		sc_err_set(&why, SC_E_DATA, TRIED, "its size is not the recorded one");
-	else if (sc_sql_cache_verify(&cache, &part->file, part->fd, &why) == 0)
+	else if (defer_verification(view->sql, part) ||
+		 sc_sql_cache_verify(&cache, &part->file, part->fd, &why) == 0)
 		return 0;
 	sc_close(&part->fd);
 	return reject(view, part, &why, err);
@@ -483,7 +516,7 @@ int sc_sql_parts_drop_corrupt(struct sc_sql_view *view, struct sc_err *err)
 		char scan[128];
 		int rc, cancelled;
 
-		if (part->fd < 0)
+		if (part->fd < 0 || part->unverified)
 			continue;
 		snprintf(scan, sizeof(scan),
 			 "SELECT max(hash(COLUMNS(*))) FROM read_parquet('" SC_SQL_FD_DIR "%d')",

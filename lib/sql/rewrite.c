@@ -24,11 +24,36 @@ bool sc_sql_is_listed(struct sc_sql *sql, const char *list, struct sc_span word)
 	return found;
 }
 
+static void read_words(struct sc_edit *e)
+{
+	struct sc_err warning;
+
+	e->sql->filters_time = false;
+	for (size_t at = e->first; at < e->end; at++) {
+		size_t open = e->tokens[at].parent;
+		bool in_cast = open && sc_edit_is(e, open - 1, "CAST TRY_CAST");
+		bool is_type = (in_cast && sc_edit_is(e, at - 1, "AS")) ||
+			       (sc_edit_is(e, at - 1, ":") && sc_edit_is(e, at - 2, ":"));
+
+		e->sql->filters_time |= e->tokens[at].clause == SC_CLAUSE_WHERE &&
+					sc_edit_is_name(e, at, "sc_time " SC_COLUMNS_TIME);
+		if (!sc_edit_is(e, at, "DECIMAL NUMERIC DEC") || sc_edit_is(e, at + 1, "(") ||
+		    !is_type || e->sql->warned_of_decimal)
+			continue;
+		e->sql->warned_of_decimal = true;
+		sc_err_set(&warning, SC_E_DATA, "a cast may lose digits",
+			   "DECIMAL without a scale rounds to three places");
+		sc_err_next(&warning, "specify the digits and places, as in DECIMAL(18,8)");
+		sc_sql_warn(e->sql, &warning);
+	}
+}
+
 /* The first three changes make the statement valid, which the trials of the others need. */
 static void rewrite(struct sc_edit *e)
 {
 	e->sql->statement = e->tokens[e->first].text.start;
 	sc_bytes_clear(&e->sql->labels);
+	read_words(e);
 	sc_sql_keys_rename(e);
 	sc_sql_keys_rename_files(e);
 	sc_edit_short_names(e);
@@ -117,6 +142,26 @@ static void warn_about_name(struct sc_sql *sql, const char *label)
 				    key);
 			sc_sql_warn(sql, &warning);
 		}
+}
+
+void sc_sql_warn_about_members(struct sc_sql *sql, duckdb_logical_type type)
+{
+	duckdb_type id = sc_duckdb.get_type_id(type);
+	idx_t count = id == DUCKDB_TYPE_STRUCT ? sc_duckdb.struct_type_child_count(type) : 0;
+
+	if (id == DUCKDB_TYPE_LIST || id == DUCKDB_TYPE_MAP)
+		sc_sql_warn_about_members(sql, sc_duckdb.list_type_child_type(type));
+	for (idx_t i = 0; i < count && !sql->warned; i++) {
+		char *given = sc_duckdb.struct_type_child_name(type, i);
+		struct sc_bytes name = SC_DB_TEXT.bytes;
+
+		if (sc_sql_restore_names(sql, sc_span_str(given), false, &name) == 0)
+			warn_about_name(sql, name.data);
+		sc_bytes_done(&name);
+		sc_duckdb.free(given);
+		sc_sql_warn_about_members(sql, sc_duckdb.struct_type_child_type(type, i));
+	}
+	sc_duckdb.destroy_logical_type(&type);
 }
 
 int sc_sql_label(struct sc_sql *sql, const char *given, struct sc_bytes *label)

@@ -9,6 +9,7 @@
 #include "sql/pitfalls.h"
 
 #define MESSAGE_MAX (16U << 20)
+#define SLOW_SCAN_OFFSETS 10000
 
 static int put_allowed(struct sc_db_text *text, const char *dir, struct sc_err *err)
 {
@@ -112,20 +113,66 @@ static int prune(struct sc_sql *sql, const char *text, duckdb_prepared_statement
 	return rc;
 }
 
+/* Adds the files in the current statement's range to the views. */
+static int add_verified(struct sc_sql *sql, struct sc_err *err)
+{
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < sql->options->input_count; i++) {
+		struct sc_sql_view *v = &sql->views[i];
+
+		if (!v->part_count)
+			continue;
+		rc = v->narrow ? sc_sql_parts_verify(v, v->narrow->from, v->narrow->end, err)
+			       : sc_sql_parts_verify(v, v->from, v->end, err);
+		if (rc == 0 && sc_sql_view_create(v, NULL) < 0)
+			rc = sc_sql_view_define(v, err); /* which looks for corrupt files */
+	}
+	return rc;
+}
+
+static bool reads_no_rows(const char *text)
+{
+	struct sc_sql_token first = sc_sql_token(text);
+
+	return sc_sql_token_is(first, "DESCRIBE SET") &&
+	       !sc_sql_token_is(sc_sql_token(first.end), "VARIABLE");
+}
+
+/* On a terminal, if a condition on the time spares no segment. */
+static void suggest_since(struct sc_sql *sql)
+{
+	const struct sc_sql_view *v = sql->views;
+	struct sc_err warning;
+
+	if (!sql->filters_time || sql->progress.fd < 0 || sql->options->input_count > 1 ||
+	    sql->options->rows.range.since_given || v->segment_offsets < SLOW_SCAN_OFFSETS ||
+	    v->segment_offsets < v->end - v->from)
+		return;
+	sql->filters_time = false; /* the statement may be tried again */
+	sc_err_set(&warning, SC_E_CONFIG, "reading every segment",
+		   "the condition on the time does not limit the scan");
+	sc_err_next(&warning, "use --since and --until to read less");
+	sc_sql_warn(sql, &warning);
+}
+
 /* Runs *STATEMENT after sc_narrow_begin. Returns 1 if it must run again with the full views. */
 static int execute_narrowed(struct sc_sql *sql, const char *text,
 			    duckdb_prepared_statement *statement, struct sc_err *err)
 {
-	int rc = prune(sql, text, statement, err), ended;
-	bool may_be_view;
+	int rc = sql->has_unverified && !reads_no_rows(text) ? add_verified(sql, err) : 0, ended;
+	bool may_be_view = rc < 0;
 
+	suggest_since(sql);
+	if (rc == 0)
+		rc = prune(sql, text, statement, err);
 	if (rc == 0)
 		rc = execute(sql, *statement, err);
 	sc_duckdb.destroy_prepare(statement);
 	ended = sc_narrow_end(sql, rc < 0 ? NULL : err);
 	/* Another plan may apply a cast to rows that the full view's would have rejected first. */
-	may_be_view = rc < 0 && sql->message.len && !sql->printed &&
-		      (rc != SC_E_NOMEM || sql->spilling);
+	may_be_view |= rc < 0 && sql->message.len && !sql->printed &&
+		       (rc != SC_E_NOMEM || sql->spilling);
 	if (may_be_view && ended == 0)
 		return 1;
 	return rc < 0 ? rc : ended;
@@ -140,6 +187,12 @@ static int plan_and_execute(struct sc_sql *sql, const char *text, bool may_narro
 
 	if (text && may_narrow && !sql->has_own_state && sc_narrow_begin(sql, text))
 		return execute_narrowed(sql, text, statement, err);
+	if (sql->has_unverified && !(text && reads_no_rows(text))) {
+		sql->has_unverified = false;
+		rc = add_verified(sql, err);
+		return rc < 0 ? rc : 1;
+	}
+	suggest_since(sql);
 	if (type != DUCKDB_STATEMENT_TYPE_SELECT && type != DUCKDB_STATEMENT_TYPE_SET)
 		sql->has_own_state = true;
 	if (text && sql->remote)

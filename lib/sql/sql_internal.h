@@ -32,6 +32,7 @@ struct sc_sql_part {
 	bool whole;  /* the file has no other rows */
 	bool wanted; /* a scan may download it */
 	bool listed; /* see sc_sql_parts_exists */
+	bool unverified; /* it is open, but no view may read it yet */
 	bool dense;  /* every offset has a row */
 	bool may_lack_fields; /* of the view: columns or members */
 	bool retyped; /* some fields are null in the file, and have another type there */
@@ -90,6 +91,9 @@ struct sc_sql {
 	struct sc_bytes message;    /* DuckDB's, if the current statement failed there */
 	struct sc_sql_keys *keys;
 	bool warned;                /* about a generated name */
+	bool warned_of_decimal;
+	bool filters_time;          /* a WHERE of the current statement names the append time */
+	bool has_unverified;        /* the full views lack some parts for that reason */
 	struct sc_err json_warning; /* the first about a json column; its code is 0 if none */
 	struct sc_err text_warning; /* likewise, about strings that are used as numbers or times */
 	struct sc_bytes labels;     /* pairs: the user's words, and ours in the current statement */
@@ -145,6 +149,8 @@ typedef int sc_sql_runner(struct sc_sql *sql, const char *statement, struct sc_e
 int sc_sql_rewrite_each(struct sc_sql *sql, sc_sql_runner *check, sc_sql_runner *run, struct sc_err *err);
 /* Puts the name of a result's column in the empty LABEL, with the user's words restored. */
 int sc_sql_label(struct sc_sql *sql, const char *given, struct sc_bytes *label);
+/* Warns if a member of TYPE has a generated name. Destroys TYPE. */
+void sc_sql_warn_about_members(struct sc_sql *sql, duckdb_logical_type type);
 /* Whether the result of LIST, one of these queries, has WORD in any case. */
 #define SC_SQL_ZONE "SELECT current_setting('TimeZone')"
 #define SC_SQL_KEYWORDS "SELECT keyword_name FROM duckdb_keywords()"
@@ -192,6 +198,8 @@ int sc_sql_result_print(struct sc_sql *sql, duckdb_result *result, bool is_plan,
 int sc_sql_parts_find(struct sc_sql_view *view, struct sc_err *err);
 /* Opens the segments and journals that have the other rows, so that retention cannot end a query. */
 int sc_sql_parts_hold(struct sc_sql_view *view, struct sc_err *err);
+/* Verifies the open files that have rows in [FROM, END). The view must then be created again. */
+int sc_sql_parts_verify(struct sc_sql_view *view, uint64_t from, uint64_t end, struct sc_err *err);
 void sc_sql_parts_done(struct sc_sql_view *view);
 bool sc_sql_parts_download(struct sc_sql_view *view, struct sc_sql_part *part); /* any thread */
 /* As sc_sparse_open. Any thread. */

@@ -135,8 +135,11 @@ static void report(const struct sc_sql_view *view, uint64_t offsets)
 	char text[SC_SQL_NAME_SIZE + 128];
 	size_t files = 0;
 
-	for (size_t i = 0; i < view->part_count; i++)
+	for (size_t i = 0; i < view->part_count; i++) {
 		files += view->parts[i].fd >= 0 || view->parts[i].read_sparsely;
+		if (view->parts[i].unverified && !view->remote)
+			offsets -= view->parts[i].end - view->parts[i].from;
+	}
 	snprintf(text, sizeof(text),
 		 "view '%s': %zu Parquet files, %" PRIu64 " offsets from segments and journals",
 		 view->name, files, offsets);
@@ -237,7 +240,7 @@ static struct files group_files(const struct sc_sql_view *view, struct sc_sql_pa
 		files.retyped |= part->retyped;
 		part++;
 	} while (first->whole && part < view->parts + view->part_count && part->whole &&
-		 part->fd >= 0 && part->from == part[-1].end);
+		 part->fd >= 0 && !part->unverified && part->from == part[-1].end);
 	files.end = part;
 	return files;
 }
@@ -365,7 +368,7 @@ static void put_rows(struct sc_sql_view *view, struct sc_db_text *text)
 	sc_sql_view_put_call(view, text, view->remote ? SC_SQL_REMOTE : "", 0, 0);
 	sc_db_putf(text, " WHERE false");
 	for (size_t i = 0; i < view->part_count;) {
-		if (view->parts[i].fd < 0) {
+		if (view->parts[i].fd < 0 || view->parts[i].unverified) {
 			i++;
 			continue;
 		}

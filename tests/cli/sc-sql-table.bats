@@ -223,3 +223,26 @@ alter() {
 	run -65 sc-sql plain 'SELECT price FROM log'
 	[[ $output == *'has no schema'*'msg->>'* ]]
 }
+
+@test "a recursive query reads a table on one thread" {
+	append 1 3
+	sc-seal t --force --table
+	run -0 timeout -s KILL 60 sc-sql t --threads 1 'WITH RECURSIVE c(m) AS (SELECT 1::BIGINT
+		UNION ALL SELECT n FROM c JOIN log ON n - 1 = m) SELECT count(*) k FROM c'
+	[[ $output == '{"k":3}' ]]
+}
+
+@test "a statement verifies the files in its range, and no others" {
+	local sum='SELECT sum(n) s FROM log WHERE sc_offset'
+
+	fill
+	alter "${files[0]}"
+	sc-sql t "DESCRIBE log; SET TimeZone = 'UTC'; $sum BETWEEN 150 AND 151" >got 2>err
+	[[ $(tail -n 1 got) == '{"s":301}' && ! -s err ]]
+	sc-sql t "EXPLAIN $sum BETWEEN 150 AND 151" | grep -i parquet
+	for query in "$sum <= 100" "$sum = 150; CREATE TABLE x AS $sum <= 100; FROM x"; do
+		sc-sql t "$query" >got 2>err
+		[[ $(tail -n 1 got) == '{"s":5050}' ]]
+		grep -q 'checksum.*reading segments instead' err
+	done
+}

@@ -14,6 +14,7 @@ teardown() { sc_teardown; }
 add() { printf '%s\n' "$@" | tee -a rows | sc-log append -q --create t; }
 ask() { run -0 --separate-stderr sc-sql --infer "$@"; }
 advised() { mapfile -t casts < <(grep -oP 'TRY_CAST.*? AS \w+(\[\])*\)' <<<"$stderr"); }
+on_terminal() { TERM=xterm script -qec "$1" /dev/null </dev/null; }
 
 @test "other rows, the selection and the table change no answer without a warning" {
 	python3 -B "$SC_TESTS/queries/unrelated.py"
@@ -215,4 +216,36 @@ END
 	[[ $output == '{"l":[9000,"ground"]}' && ! $stderr ]]
 	ask t "SELECT list_sort(list(alt)) FROM log WHERE price > '1'"
 	[[ $stderr == *"'alt' has mixed"*"'price' has numbers"* ]]
+}
+
+@test "a cast to DECIMAL without a scale warns" {
+	add '{"q":"0.0004"}' '{"q":"0.00002"}'
+	for cast in q::DECIMAL 'TRY_CAST(q AS numeric)'; do
+		ask t "SELECT count(*) n FROM log WHERE $cast > 0"
+		[[ $output == '{"n":0}' && $stderr == *'DECIMAL(18,8)'* ]]
+	done
+	ask t 'SELECT count(*) AS dec FROM log WHERE q::DECIMAL(18,8) > 0'
+	[[ $output == '{"dec":2}' && -z $stderr ]]
+}
+
+@test "an export warns of generated names of members" {
+	add '{"data":{"t":7,"T":1704099590998}}'
+	sc-sql t --infer --format parquet 'FROM log' >out 2>err
+	grep "renamed columns.*for the key 'T'" err
+	sc-sql t --infer --format arrow 'SELECT [data] l, data."T" AS T FROM log' >out 2>err
+	grep "renamed columns.*for the key 'T'" err
+	sc-sql t --infer --format parquet 'SELECT data.t, data."T" AS name FROM log' >out 2>err
+	[[ ! -s err ]]
+}
+
+@test "a terminal is told of --since if a condition on the time limits no scan" {
+	local count='SELECT count(*) FROM log WHERE sc_time' day="'2024-01-05'"
+
+	seq 10000 | sed 's/.*/{"n":&}/' | sc-log append -q --create t
+	run -0 on_terminal "sc-sql t \"$count::DATE = $day\""
+	[[ $output == *'use --since'* ]]
+	run -0 on_terminal "sc-sql t \"$count < $day\" && sc-sql t --since 1d \"$count::DATE = $day\""
+	[[ $output != *'use --since'* ]]
+	ask t "$count::DATE = $day"
+	[[ -z $stderr ]]
 }
