@@ -288,6 +288,28 @@ static bool put_name(struct renamer *r, const char *name, struct sc_db_text *tex
 static bool put_value(struct renamer *r, const char *value, duckdb_logical_type type,
 		      struct sc_db_text *text);
 
+/*
+ * As put_value, but names VALUE only once. DuckDB moves a filter below the UNION of a log, and there
+ * would repeat the cast of the whole struct, which parses its json members, for each mention.
+ */
+static bool put_column(struct renamer *r, const char *value, duckdb_logical_type type,
+		       struct sc_db_text *text)
+{
+	size_t start = text->bytes.len;
+
+	if (r->of != VIEW || sc_duckdb.get_type_id(type) != DUCKDB_TYPE_STRUCT ||
+	    sc_duckdb_is_version_1())
+		return put_value(r, value, type, text);
+	sc_db_putf(text, "system.main.invoke(lambda sc_struct: ");
+	if (put_value(r, "sc_struct", type, text)) {
+		sc_db_putf(text, ", %s)", value);
+		return true;
+	}
+	text->bytes.len = start;
+	sc_db_putf(text, "%s", value);
+	return false;
+}
+
 /* Appends "name: value," for each member of ROW, whose values are in the struct OUTER, or else in the
  * columns c0, c1 and so on. Returns whether any name has changed. */
 static bool put_members(struct renamer *r, const char *outer, struct row row,
@@ -306,8 +328,10 @@ static bool put_members(struct renamer *r, const char *outer, struct row row,
 		text->failed |= value.failed || !sc_bytes_str(&value.bytes);
 		changed |= put_name(r, row.members[i].name, text);
 		sc_db_putf(text, ": ");
-		if (!text->failed)
+		if (!text->failed && outer)
 			changed |= put_value(r, value.bytes.data, row.members[i].type, text);
+		else if (!text->failed)
+			changed |= put_column(r, value.bytes.data, row.members[i].type, text);
 		sc_db_putf(text, ", ");
 		sc_bytes_done(&value.bytes);
 	}

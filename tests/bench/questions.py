@@ -21,6 +21,7 @@ from tables import PEERS, Report, live_files
 FIRST_S, PERIOD_S = 1704067200, 4 * 86400
 ROW_BYTES = 300  # a little below the mean
 UNSEALED_ROWS = 5000
+CLASHING_ROWS = 6  # the first rows also have a top-level E, as REST snapshots do
 SYMBOLS, SYMBOL = 200, 7
 SCAN_ROUNDS_MAX = 3
 TRADES = '.data.e == "trade" and .data.s == "S7"'
@@ -29,6 +30,13 @@ BARS = """SELECT count(*) bars, sum(o) o, sum(h) h, sum(l) l, sum(c) c, sum(v) v
         arg_max(data.p::DOUBLE, data.t) c, sum(data.q::DOUBLE) v
     FROM log WHERE data.e = 'trade' AND data.s = 'S7' GROUP BY data.T // 60000)"""
 TWO_FIELDS = "SELECT count(data.q) n, sum(data.q::DOUBLE) v FROM log WHERE data.s = 'S7'"
+TRADE_COUNT = "SELECT count(data.q) n FROM log WHERE data.e = 'trade'"
+SPELLINGS = {
+    "WITH": f"WITH x AS (SELECT * FROM log) {TRADE_COUNT.replace('FROM log', 'FROM x')}",
+    "COPY": f"COPY ({TRADE_COUNT}) TO 'count.csv'; FROM 'count.csv'",
+    "CREATE TABLE AS": f"CREATE TABLE c AS {TRADE_COUNT}; FROM c",
+    "PIVOT": "PIVOT (SELECT data.e AS kind, data.q FROM log WHERE data.e = 'trade') ON kind USING count(q)",
+}
 # Each program selects the rows of the equality beside it, and has a target.
 FILTERS = {
     "IN": ('.data.s | IN("S7", "T7")', '.data.s == "S7"', 1.5),
@@ -69,7 +77,8 @@ def lines(rows: range, sealed_rows: int) -> Iterator[bytes]:
             bids, asks = (b",".join(levels[at : at + 3 + bits(3)]) for at in (bits(16), bits(16)))
             rest = b'"U":%d,"u":%d,"b":[%s],"a":[%s]' % (row - 1, row, bids, asks)
         data = b'{"e":"%s","E":%d,"s":"S%d",%s}' % (kind, at_us // 1000, symbol, rest)
-        yield b'[%d,%d,{"stream":"s%d@%s","data":%s}]\n' % (row + 1, at_us, symbol, kind, data)
+        clash = b',"E":%d' % (at_us // 1000) if row < CLASHING_ROWS else b""
+        yield b'[%d,%d,{"stream":"s%d@%s","data":%s%s}]\n' % (row + 1, at_us, symbol, kind, data, clash)
 
 
 def children_cpu_ms() -> float:
@@ -182,6 +191,15 @@ def bench_queries(log: Recording, record: Report, scan_rounds: int) -> None:
         record(f"{what}, without a table, CPU ms", "ms", *times, "sc-catchup --where", 2, "less")
 
 
+def bench_spellings(log: Recording, record: Report, rounds: int) -> None:
+    sql = partial(log.run, "sc-sql", "-q", "--cache-dir", "cache", "--infer", "--allow-dir", ".", parse=numbers)
+    for name, query in SPELLINGS.items():
+        sides = (("table/feed", query), ("table/feed", TRADE_COUNT), ("plain/feed", query))
+        ours, plain, without_table = in_turns(name, rounds, *(partial(sql, *side) for side in sides))
+        record(f"{name} on the table, CPU ms", "ms", ours, plain, "the plain SELECT", 5, "less")
+        record(f"{name}, gain from the table, CPU ms", "ms", ours, without_table, "the same without a table", 1, "less")
+
+
 def bench_filters(log: Recording, record: Report, rounds: int) -> None:
     for equality in dict.fromkeys(entry[1] for entry in FILTERS.values()):
         names = [name for name, entry in FILTERS.items() if entry[1] == equality]
@@ -221,6 +239,7 @@ def bench_questions(b: Any, record: Report) -> None:
     info = json.loads(log.run("sc-log", "info", "--json", "plain/feed").answer)
     print(f"({info['rows']:,} rows, {info['bytes'] / 1e6:,.0f} MB)", flush=True)
     bench_queries(log, record, scan_rounds)
+    bench_spellings(log, record, scan_rounds)
     bench_filters(log, record, scan_rounds)
     bench_reverse(log, record)
     bench_downloads(log, record)

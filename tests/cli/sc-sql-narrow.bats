@@ -123,3 +123,14 @@ spoil() { printf spoiled | dd of="$1" bs=1 seek="$2" conv=notrunc status=none; }
 		[[ $(sc-sql x --infer --from "$first" 'SELECT "T" AS name FROM log WHERE t = 2' 2>&1) == '{"name":6}' ]]
 	done
 }
+
+@test "a filter on a struct with renamed members casts it at most once" {
+	printf '%s\n' '{"data":{"e":"x","E":1,"b":[1]}}' '{"data":{"e":"y","b":2}}' '{"data":{}}' '{"E":3}' |
+		sc-log append -q --create x
+	sc-seal -q x --force --table --infer
+	query="WITH w AS (FROM log) SELECT data.E AS n, data IS NULL AS absent FROM w WHERE data.e IS DISTINCT FROM 'y'"
+	sc-sql x --infer "$query ORDER BY ALL" >got
+	[[ $(jq -sc 'map([.n, .absent])' got) == '[[1,false],[null,false],[null,true]]' ]]
+	sc-sql x --infer "EXPLAIN $query" >plan
+	[[ $(<plan) == *READ_PARQUET* && $(<plan) != *'CAST(data'*'CAST(data'* ]]
+}
