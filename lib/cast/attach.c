@@ -4,7 +4,7 @@
 #include <sys/param.h>
 
 #include "archive/record.h"
-#include "archive/unknown.h"
+#include "archive/compare/unknown.h"
 #include "base/clock.h"
 #include "base/file.h"
 #include "cast/lookup.h"

@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "archive/compare/holdings.h"
-#include "archive/unknown.h"
+#include "archive/compare/unknown.h"
 #include "base/clock.h"
 #include "base/plural.h"
 #include "cli/say.h"

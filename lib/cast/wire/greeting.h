@@ -39,7 +39,7 @@ struct sc_greeting {
 	bool table_times;           /* protocol 2: it has streamcast_ts */
 	struct sc_span metadata;    /* protocols 4 and 5: the URI of the stream's version hint */
 	struct sc_span sc_archive;  /* ours: URL of the log's archive; plain; empty = no key */
-	bool sc_archive_unknown;    /* ours: earlier rows may be in an archive (archive/unknown.h) */
+	bool sc_archive_unknown;    /* ours: earlier rows may be in an archive (archive/compare/unknown.h) */
 	uint64_t sc_last;           /* ours: offset of a row that the replay is certain to reach; 0 = no key */
 	/* ours, only on request: sc-wire(7), TIMES and LOOKUPS */
 	bool sc_times, has_older;

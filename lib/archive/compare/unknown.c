@@ -1,5 +1,5 @@
-/* archive/unknown.c: see archive/unknown.h. */
-#include "archive/unknown.h"
+/* archive/compare/unknown.c: see archive/compare/unknown.h. */
+#include "archive/compare/unknown.h"
 
 #include "archive/compare/compare_internal.h"
 
