@@ -3,7 +3,7 @@
  *
  * Owns      nothing.
  * Safety    any thread.
- * Source    man/sc-seal.1, "--keep-local".
+ * Source    man/sc-seal.1, "RETENTION".
  */
 #ifndef SC_LOG_SEAL_DOUBT_H
 #define SC_LOG_SEAL_DOUBT_H
