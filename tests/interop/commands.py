@@ -265,6 +265,19 @@ def journal_replays():
         assert any(outage.get("confirmed") for outage in scenario.info()["outages"])
 
 
+def journal_reboot():
+    with Scenario(Journal()).running() as scenario:
+        scenario.end_capture(signal.SIGTERM)
+        scenario.publish(FEW, is_required=True)
+        scenario.source.stop()
+        Path("boot_id").write_text(Path("/proc/sys/kernel/random/uuid").read_text())
+        subprocess.run(["mount", "--bind", "boot_id", "/proc/sys/kernel/random/boot_id"], check=True)
+        scenario.source.start()
+        scenario.start_capture()
+        scenario.publish_live()
+        scenario.check()
+
+
 def equal_changes():
     source, note = Postgresql(), f"a: \r\nBEGIN 5\n\n 7\n{LONG_TEXT.decode()}"
     with Scenario(source).running() as scenario:
@@ -326,7 +339,8 @@ def application():
 
 
 SOURCES = {source.__name__: source for source in (Journal, Postgresql, Mqtt, MqttHex, TcpLines, PythonScript)}
-CASES = {case.__name__: case for case in (polls, journal_replays, equal_changes, mqtt_stops, mqtt_drops, application)}
+CASES = {case.__name__: case for case in (polls, journal_replays, journal_reboot, equal_changes, mqtt_stops, mqtt_drops,
+                                          application)}
 
 if __name__ == "__main__":
     if sys.argv[1] in SOURCES:

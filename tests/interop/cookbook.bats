@@ -137,6 +137,10 @@ postgresql_scenario() {
 	journal_scenario journal_replays
 }
 
+@test "journal: the entries between a stop and a reboot are stored" {
+	journal_scenario journal_reboot
+}
+
 @test "PostgreSQL: every change is stored once" {
 	postgresql_scenario Postgresql
 }
