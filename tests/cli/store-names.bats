@@ -26,7 +26,7 @@ request() { curl -fsS -m "$SC_WAIT_S" -H 'Content-Type: text/plain' "$@" "$strea
 	stop first
 	streams second
 	wait_for request
-	[[ $(request) == one ]]
+	[[ $(request -X GET) == one ]]
 	stop second
 	IFS="'" read -r _ manifests _ data _ < <(grep 'outside its prefix' second.err)
 	cp -a josé/. "$manifests/." "$data/." bucket
@@ -34,7 +34,7 @@ request() { curl -fsS -m "$SC_WAIT_S" -H 'Content-Type: text/plain' "$@" "$strea
 	store=file://$PWD/bucket
 	streams copy
 	wait_for request
-	[[ $(request) == one && $(<copy.err) != *outside* ]]
+	[[ $(request -X GET) == one && $(<copy.err) != *outside* ]]
 }
 
 @test "a replica follows a log whose store has every special character" {
