@@ -254,6 +254,33 @@ int sc_db_run_text(struct sc_db *db, struct sc_db_text *sql, const char *tried,
 	return rc;
 }
 
+struct sc_span sc_db_string_at(duckdb_data_chunk chunk, idx_t column, idx_t row)
+{
+	duckdb_vector vector = sc_duckdb.data_chunk_get_vector(chunk, column);
+
+	if (sc_db_is_null(sc_duckdb.vector_get_validity(vector), row))
+		return sc_span(NULL, 0);
+	return sc_db_string(sc_duckdb.vector_get_data(vector), row);
+}
+
+char *sc_db_query_string(struct sc_db *db, struct sc_db_text *sql)
+{
+	struct sc_span value = { 0 };
+	duckdb_data_chunk chunk;
+	duckdb_result result = { 0 };
+	char *string;
+
+	if (sc_db_run_text(db, sql, "", &result, NULL) < 0)
+		return NULL;
+	chunk = sc_duckdb.fetch_chunk(result);
+	if (chunk)
+		value = sc_db_string_at(chunk, sc_duckdb.column_count(&result) - 1, 0);
+	string = value.data ? sc_span_dup(value) : NULL;
+	sc_duckdb.destroy_data_chunk(&chunk);
+	sc_duckdb.destroy_result(&result);
+	return string;
+}
+
 duckdb_prepared_statement sc_db_prepare_text(duckdb_connection connection, struct sc_db_text *sql)
 {
 	duckdb_prepared_statement statement = NULL;

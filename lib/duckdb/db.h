@@ -65,6 +65,8 @@ void sc_db_put_dictionary_limit(struct sc_db_text *sql, size_t values);
 /* As sc_db_run; releases SQL. */
 int sc_db_run_text(struct sc_db *db, struct sc_db_text *sql, const char *tried,
 		   duckdb_result *ret_result, struct sc_err *err);
+/* Runs and releases SQL. Returns the last string of its first row, which the caller frees; or NULL. */
+char *sc_db_query_string(struct sc_db *db, struct sc_db_text *sql);
 /* Binds SQL, and releases it. NULL if it is not valid; otherwise the caller destroys the result. */
 duckdb_prepared_statement sc_db_prepare_text(duckdb_connection connection, struct sc_db_text *sql);
 /* As sc_db_run_text for one query, whose result EACH receives without its being held. EACH returns 0 or SC_E_NOMEM. */
@@ -91,5 +93,8 @@ static inline struct sc_span sc_db_string(const void *data, idx_t row)
 
 	return sc_span(len <= sizeof(s->value.inlined.inlined) ? s->value.inlined.inlined : s->value.pointer.ptr, len);
 }
+
+/* The same for a column of CHUNK. A null has no `data`. */
+struct sc_span sc_db_string_at(duckdb_data_chunk chunk, idx_t column, idx_t row);
 
 #endif

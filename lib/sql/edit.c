@@ -81,9 +81,8 @@ duckdb_prepared_statement sc_edit_prepare(struct sc_edit *e, struct sc_db_text *
 		sc_edit_nomem(e);
 	if (e->rc == 0)
 		e->rc = sc_sql_cancelled(e->sql, e->err);
-	if (e->rc == 0 &&
-	    sc_duckdb.prepare(sc_db_connection(e->sql->db), text->bytes.data, &statement))
-		sc_duckdb.destroy_prepare(&statement);
+	if (e->rc == 0)
+		statement = sc_db_prepare_text(sc_db_connection(e->sql->db), text);
 	sc_bytes_done(&text->bytes);
 	return statement;
 }

@@ -43,13 +43,6 @@ void sc_sql_file_put_name(struct sc_sql_file *f, struct sc_db_text *taken, struc
 	free(name);
 }
 
-struct sc_span sc_sql_file_field(duckdb_data_chunk chunk, size_t column)
-{
-	duckdb_vector vector = sc_duckdb.data_chunk_get_vector(chunk, column);
-
-	return sc_db_string(sc_duckdb.vector_get_data(vector), 0);
-}
-
 void sc_sql_file_warn(struct sc_sql_file *f, struct sc_err *warning, const char *hint)
 {
 	sc_err_on(warning, "input", f->location);

@@ -62,7 +62,6 @@ char *sc_sql_file_name(struct sc_sql_file *file, struct sc_db_text *taken, struc
 /* Appends that name to file->select. */
 void sc_sql_file_put_name(struct sc_sql_file *file, struct sc_db_text *taken, struct sc_span key,
 			  int id);
-struct sc_span sc_sql_file_field(duckdb_data_chunk chunk, size_t column); /* text, in row 0 */
 void sc_sql_file_warn(struct sc_sql_file *file, struct sc_err *warning, const char *hint);
 
 #endif

@@ -156,14 +156,14 @@ static void put_scan(struct sc_db_text *sql, const struct csv *csv, bool header)
 
 static struct sc_span column_name(const struct csv *csv, size_t column)
 {
-	return sc_span_trim(sc_sql_file_field(csv->summary, column));
+	return sc_span_trim(sc_db_string_at(csv->summary, column, 0));
 }
 
 static int64_t column_kinds(const struct csv *csv, size_t column)
 {
 	int64_t kinds = 0;
 
-	sc_i64_parse(sc_sql_file_field(csv->summary, csv->columns + column), &kinds);
+	sc_i64_parse(sc_db_string_at(csv->summary, csv->columns + column, 0), &kinds);
 	return csv->decimal_point && kinds & AMBIGUOUS ? kinds | REAL : kinds;
 }
 
@@ -286,7 +286,7 @@ static void put_columns(const struct csv *csv)
 	for (size_t i = 0; i < csv->columns; i++) {
 		const char *type = type_of(column_kinds(csv, i));
 		/* Spaces after the delimiters of the header are padding in the rows too. */
-		bool padded = sc_span_starts(sc_sql_file_field(csv->summary, i), SC_SPAN(" "));
+		bool padded = sc_span_starts(sc_db_string_at(csv->summary, i, 0), SC_SPAN(" "));
 
 		sc_sql_file_put_name(csv->file, &taken, column_name(csv, i), (int)i + 1);
 		if (type)
@@ -339,13 +339,10 @@ static int warn_of_times(const struct csv *csv, struct sc_err *err)
 	if (rc == 0 && !(infer = sc_schema_infer_new(SC_USE_DERIVE)))
 		rc = sc_err_nomem(err, "cannot read");
 	while (rc == 0 && (chunk = sc_duckdb.fetch_chunk(result))) {
-		const void *rows = sc_duckdb.vector_get_data(
-			sc_duckdb.data_chunk_get_vector(chunk, 0));
-
 		for (idx_t i = 0; rc == 0 && i < sc_duckdb.data_chunk_get_size(chunk); i++) {
 			struct sc_json row;
 
-			if (sc_json_scan(sc_db_string(rows, i), &row, NULL) == 0)
+			if (sc_json_scan(sc_db_string_at(chunk, 0, i), &row, NULL) == 0)
 				rc = sc_schema_infer_add(infer, &row, err);
 		}
 		sc_duckdb.destroy_data_chunk(&chunk);

@@ -17,8 +17,7 @@ struct search {
 /* Feeds give t and T different meanings, so a single letter is no evidence. */
 static bool is_variant(struct sc_span key, struct sc_span wanted)
 {
-	return wanted.len > 1 && key.len == wanted.len &&
-	       strncasecmp(key.data, wanted.data, key.len) == 0;
+	return wanted.len > 1 && sc_sql_same_name(key, wanted);
 }
 
 static void search_value(struct search *s, const struct sc_json *value, size_t depth)

@@ -223,29 +223,19 @@ void sc_sql_result_done(struct sc_sql *sql)
 		sc_duckdb.disconnect(&sql->formatter);
 }
 
-static struct sc_span text_at(duckdb_data_chunk chunk, idx_t column, idx_t row)
-{
-	duckdb_vector vector = sc_duckdb.data_chunk_get_vector(chunk, column);
-
-	if (sc_db_is_null(sc_duckdb.vector_get_validity(vector), row))
-		return sc_span(NULL, 0);
-	return sc_db_string(sc_duckdb.vector_get_data(vector), row);
-}
-
 int sc_sql_result_sync_zone(struct sc_sql *sql, struct sc_err *err)
 {
 	struct sc_db_text text = SC_DB_TEXT;
 	duckdb_data_chunk chunk;
 	duckdb_result result;
 	char zone[128] = "UTC";
-	int rc = sc_db_run(sql->db, "SELECT current_setting('TimeZone')", SC_SQL_TRIED, &result,
-			   err);
+	int rc = sc_db_run(sql->db, SC_SQL_ZONE, SC_SQL_TRIED, &result, err);
 
 	if (rc < 0)
 		return rc;
 	chunk = sc_duckdb.fetch_chunk(result);
 	if (chunk)
-		sc_span_copy(zone, sizeof(zone), text_at(chunk, 0, 0));
+		sc_span_copy(zone, sizeof(zone), sc_db_string_at(chunk, 0, 0));
 	sc_duckdb.destroy_data_chunk(&chunk);
 	sc_duckdb.destroy_result(&result);
 	sc_db_putf(&text, "SET TimeZone = ");
@@ -342,7 +332,7 @@ static int print_rows(struct sc_sql *sql, const struct columns *columns, duckdb_
 
 		for (idx_t row = 0; rc == 0 && row < rows; row++) {
 			for (size_t i = 0; rc == 0 && i < columns->count; i++) {
-				values[i] = text_at(chunk, i, row);
+				values[i] = sc_db_string_at(chunk, i, row);
 				rc = restore_names(sql, &values[i], &copies[i], err);
 			}
 			if (rc == 0)
@@ -430,7 +420,7 @@ static int print_plan(struct sc_sql *sql, struct sc_err *err)
 	sc_bytes_init(&plan, SIZE_MAX / 2);
 	while (rc == 0 && (chunk = sc_duckdb.fetch_chunk(*sql->result))) {
 		for (idx_t row = 0; rc == 0 && row < sc_duckdb.data_chunk_get_size(chunk); row++)
-			rc = sc_printer_escape_lines(&plan, text_at(chunk, 1, row));
+			rc = sc_printer_escape_lines(&plan, sc_db_string_at(chunk, 1, row));
 		sc_duckdb.destroy_data_chunk(&chunk);
 	}
 	if (rc < 0)

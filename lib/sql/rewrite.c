@@ -7,20 +7,16 @@ bool sc_sql_is_listed(struct sc_sql *sql, const char *list, struct sc_span word)
 {
 	struct sc_db_text text = SC_DB_TEXT;
 	char *copy = sc_span_dup(word);
-	duckdb_data_chunk chunk = NULL;
-	duckdb_result result;
+	char *match;
 	bool found;
 
 	sc_db_putf(&text, "FROM (%s) list(word) WHERE lower(word) = lower(", list);
 	sc_db_put_string(&text, copy ? copy : "");
 	sc_db_putf(&text, ") LIMIT 1");
 	free(copy);
-	if (sc_db_run_text(sql->db, &text, SC_SQL_TRIED, &result, NULL) < 0)
-		return false;
-	chunk = sc_duckdb.fetch_chunk(result);
-	found = chunk != NULL;
-	sc_duckdb.destroy_data_chunk(&chunk);
-	sc_duckdb.destroy_result(&result);
+	match = sc_db_query_string(sql->db, &text);
+	found = match != NULL;
+	free(match);
 	return found;
 }
 

@@ -117,8 +117,7 @@ static bool is_same_name(const struct sc_edit *e, size_t one, size_t other)
 {
 	const struct sc_edit_token *a = &e->tokens[one], *b = &e->tokens[other];
 
-	return one && a->key == b->key && a->text.inner.len == b->text.inner.len &&
-	       strncasecmp(a->text.inner.data, b->text.inner.data, a->text.inner.len) == 0;
+	return one && a->key == b->key && sc_sql_same_name(a->text.inner, b->text.inner);
 }
 
 static const struct table *find_table(const struct sc_edit *e, const struct tables *tables,

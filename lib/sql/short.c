@@ -109,16 +109,13 @@ void sc_short_add_column(struct sc_edit *e, enum sc_short which, size_t first, s
 			 size_t alias)
 {
 	struct sc_edit_token *start = &e->tokens[first], *end = &e->tokens[last];
-	struct sc_db_text suffix = SC_DB_TEXT;
 
 	start->prefix = sc_edit_format(
 		e, "(SELECT *, %s AS %s FROM %s",
 		which == SC_SHORT_TIME ? TO_TIME SC_COLUMNS_TIME ")" : SC_COLUMNS_OFFSET,
 		sc_short_names[which].name, start->prefix ? start->prefix : "");
-	sc_db_putf(&suffix, "%s) ", end->suffix ? end->suffix : "");
-	if (alias)
-		sc_db_putf(&suffix, "%s", table_name(e, alias));
-	end->suffix = sc_edit_keep(e, &suffix);
+	end->suffix = sc_edit_format(e, "%s) %s", end->suffix ? end->suffix : "",
+				     alias ? table_name(e, alias) : "");
 }
 
 /*

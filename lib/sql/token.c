@@ -70,15 +70,16 @@ struct sc_sql_token sc_sql_token(const char *text)
 	return token;
 }
 
+bool sc_sql_same_name(struct sc_span a, struct sc_span b)
+{
+	return a.len == b.len && (!a.len || strncasecmp(a.data, b.data, a.len) == 0);
+}
+
 bool sc_sql_token_is(struct sc_sql_token token, const char *words)
 {
-	for (struct sc_span rest = sc_span_str(words); token.kind != SC_SQL_STRING && rest.len;) {
-		struct sc_span word = sc_span_split(&rest, ' ');
-
-		if (word.len == token.inner.len &&
-		    strncasecmp(word.data, token.inner.data, word.len) == 0)
+	for (struct sc_span rest = sc_span_str(words); token.kind != SC_SQL_STRING && rest.len;)
+		if (sc_sql_same_name(sc_span_split(&rest, ' '), token.inner))
 			return true;
-	}
 	return false;
 }
 

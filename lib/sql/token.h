@@ -12,6 +12,7 @@ struct sc_sql_token {
 
 /* The first token of TEXT after white space and comments. */
 struct sc_sql_token sc_sql_token(const char *text);
+bool sc_sql_same_name(struct sc_span a, struct sc_span b); /* ignores case */
 /* Whether it is one of the names or symbols in WORDS, which spaces separate. Ignores case. */
 bool sc_sql_token_is(struct sc_sql_token token, const char *words);
 /* Whether it is a name or string with exactly this VALUE. */

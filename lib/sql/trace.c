@@ -43,11 +43,6 @@ static bool is_name(const struct sc_trace *t, size_t at)
 	return at < t->script.count && t->script.tokens[at].text.kind == SC_SQL_NAME;
 }
 
-static bool same_name(struct sc_span a, struct sc_span b)
-{
-	return a.len == b.len && (!a.len || strncasecmp(a.data, b.data, a.len) == 0);
-}
-
 static const struct sc_column *find_key(const struct sc_schema *schema, struct sc_span name)
 {
 	int exact = sc_schema_find(schema, name);
@@ -55,7 +50,7 @@ static const struct sc_column *find_key(const struct sc_schema *schema, struct s
 	if (exact >= 0)
 		return sc_schema_column(schema, (size_t)exact);
 	for (size_t i = 0; i < sc_schema_count(schema); i++)
-		if (same_name(sc_schema_column(schema, i)->name, name))
+		if (sc_sql_same_name(sc_schema_column(schema, i)->name, name))
 			return sc_schema_column(schema, i);
 	return NULL;
 }
@@ -152,7 +147,7 @@ static bool find_label(struct sc_trace *t, size_t list, struct lookup *l)
 	struct item found = { .label = 0 };
 
 	for (struct item item = { .end = list }; list && next_item(t, &item);)
-		if (item.label && same_name(word(t, item.label), l->name) &&
+		if (item.label && sc_sql_same_name(word(t, item.label), l->name) &&
 		    (!found.label || sc_span_equal(word(t, item.label), l->name)))
 			found = item;
 	if (found.label)
@@ -219,7 +214,7 @@ static bool find_renamed(struct sc_trace *t, size_t open, size_t source, struct 
 	const struct sc_edit *e = &t->script;
 
 	for (size_t at = open + 1; at < e->tokens[open].pair; at += 2) {
-		if (!same_name(word(t, at), l->name))
+		if (!sc_sql_same_name(word(t, at), l->name))
 			continue;
 		if (e->tokens[source].opens_query)
 			l->value = passed_on(t, sc_trace_item(t, source + 1, (at - open + 1) / 2));
@@ -251,7 +246,8 @@ static bool find_in_table(struct sc_trace *t, size_t at, struct lookup *l)
 	if (e->tokens[at].opens_query)
 		return find_in_result(t, at + 1, l);
 	for (size_t name = t->tokens[at].table_before; name; name = t->tokens[name].table_before) {
-		size_t query = same_name(word(t, name), word(t, at)) ? definition(t, name) : 0;
+		size_t query = sc_sql_same_name(word(t, name), word(t, at)) ? definition(t, name)
+									    : 0;
 
 		if (!query || at < e->tokens[query].pair) /* inside, it has its earlier meaning */
 			continue;
@@ -300,7 +296,7 @@ static bool find_in_from(struct sc_trace *t, size_t select, size_t qualifier, st
 		size_t alias = begins_table(e, at) ? table_alias(t, at) : 0;
 		bool renames = alias != at && sc_edit_is(e, alias + 1, "(");
 
-		if (!alias || (qualifier && !same_name(word(t, alias), word(t, qualifier))))
+		if (!alias || (qualifier && !sc_sql_same_name(word(t, alias), word(t, qualifier))))
 			continue;
 		tables++;
 		if (!found)
@@ -320,9 +316,9 @@ static bool is_parameter(const struct sc_trace *t, size_t at)
 	size_t place = e->tokens[at].place;
 
 	if (sc_edit_is(e, place, "LAMBDA"))
-		return same_name(word(t, place + 1), word(t, at));
+		return sc_sql_same_name(word(t, place + 1), word(t, at));
 	return sc_edit_is(e, place, "->") && e->tokens[place + 1].text.kind == SC_SQL_NAME &&
-	       same_name(word(t, place - 1), word(t, at));
+	       sc_sql_same_name(word(t, place - 1), word(t, at));
 }
 
 /* The column that AT names, in its own query or in an enclosing one. */

@@ -11,27 +11,6 @@
 	"\"select_list\":[%.*s],\"from_table\":{\"type\":\"EMPTY\"}," \
 	"\"aggregate_handling\":\"STANDARD_HANDLING\"}}]}"
 
-/* The first string of the result of QUERY, which it releases; or NULL. The caller frees it. */
-static char *query_string(struct sc_db *db, struct sc_db_text *query)
-{
-	duckdb_data_chunk chunk;
-	duckdb_result result;
-	char *string = NULL;
-
-	if (sc_db_run_text(db, query, "", &result, NULL) < 0)
-		return NULL;
-	chunk = sc_duckdb.fetch_chunk(result);
-	if (chunk) {
-		duckdb_vector vector = sc_duckdb.data_chunk_get_vector(chunk, 0);
-
-		if (!sc_db_is_null(sc_duckdb.vector_get_validity(vector), 0))
-			string = sc_span_dup(sc_db_string(sc_duckdb.vector_get_data(vector), 0));
-	}
-	sc_duckdb.destroy_data_chunk(&chunk);
-	sc_duckdb.destroy_result(&result);
-	return string;
-}
-
 char *sc_tree_parse(struct sc_db *db, const char *statement, struct sc_json *ret_root)
 {
 	struct sc_db_text query = SC_DB_TEXT;
@@ -41,7 +20,7 @@ char *sc_tree_parse(struct sc_db *db, const char *statement, struct sc_json *ret
 	sc_db_putf(&query, "SELECT json_serialize_sql(");
 	sc_db_put_string(&query, statement);
 	sc_db_putf(&query, ")");
-	text = query_string(db, &query);
+	text = sc_db_query_string(db, &query);
 	if (!text || sc_json_scan(sc_span_str(text), &root, NULL) < 0 ||
 	    !sc_tree_has(root, "statements")) {
 		free(text);
@@ -61,7 +40,7 @@ char *sc_tree_format(struct sc_db *db, struct sc_span expression)
 	sc_db_put_string(&query, query.failed ? "" : tree.bytes.data);
 	sc_db_putf(&query, "), %zu)", strlen(SELECT) + 1);
 	sc_bytes_done(&tree.bytes);
-	return query_string(db, &query);
+	return sc_db_query_string(db, &query);
 }
 
 bool sc_tree_evaluate(struct sc_db *db, struct sc_json expression, int64_t *ret_value)
@@ -77,7 +56,7 @@ bool sc_tree_evaluate(struct sc_db *db, struct sc_json expression, int64_t *ret_
 		   "WHERE typeof(v) IN ('INTEGER', 'BIGINT', 'HUGEINT')",
 		   text);
 	free(text);
-	text = query_string(db, &query);
+	text = sc_db_query_string(db, &query);
 	known = text && sc_i64_parse(sc_span_str(text), ret_value);
 	free(text);
 	return known;

@@ -145,13 +145,10 @@ static void correct(struct sc_edit *e, size_t at)
 
 static bool is_compared(const struct sc_edit *e, size_t alias)
 {
-	const char *name = e->tokens[alias].text.inner.data;
-	size_t len = e->tokens[alias].text.inner.len;
-
 	SC_EDIT_EACH(e, at)
 	{
-		struct sc_span word = e->tokens[at].text.inner;
-		bool is_same = word.len == len && strncasecmp(word.data, name, len) == 0;
+		bool is_same = sc_sql_same_name(e->tokens[at].text.inner,
+						e->tokens[alias].text.inner);
 
 		if (is_same && at != alias && !sc_edit_is_item(e, at, at))
 			return true;
