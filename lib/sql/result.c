@@ -271,7 +271,6 @@ static unsigned count_equal_labels(duckdb_result *result, idx_t column)
 static int name_columns(struct sc_sql *sql, struct columns *columns, duckdb_result *result,
 			struct sc_err *err)
 {
-	enum sc_print_format format = sql->options->print.format;
 	size_t count = sc_duckdb.column_count(result);
 
 	columns->items = sc_calloc(count, sizeof(*columns->items));
@@ -287,9 +286,8 @@ static int name_columns(struct sc_sql *sql, struct columns *columns, duckdb_resu
 			sc_bytes_done(&label);
 			return sc_err_nomem(err, SC_SQL_TRIED);
 		}
-		if (format == SC_PRINT_PARQUET || format == SC_PRINT_ARROW)
-			sc_sql_warn_about_members(
-				sql, sc_duckdb.column_logical_type(result, columns->count));
+		sc_sql_warn_about_members(sql,
+					  sc_duckdb.column_logical_type(result, columns->count));
 		name = label.data;
 		n = count_equal_labels(result, columns->count);
 		for (n += n == 0; is_taken(columns, result, name, name[label.len] != 0); n++)

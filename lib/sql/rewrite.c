@@ -147,6 +147,8 @@ void sc_sql_warn_about_members(struct sc_sql *sql, duckdb_logical_type type)
 
 	if (id == DUCKDB_TYPE_LIST || id == DUCKDB_TYPE_MAP)
 		sc_sql_warn_about_members(sql, sc_duckdb.list_type_child_type(type));
+	if (id == DUCKDB_TYPE_ARRAY)
+		sc_sql_warn_about_members(sql, sc_duckdb.array_type_child_type(type));
 	for (idx_t i = 0; i < count && !sql->warned; i++) {
 		char *given = sc_duckdb.struct_type_child_name(type, i);
 		struct sc_bytes name = SC_DB_TEXT.bytes;

@@ -228,14 +228,18 @@ END
 	[[ $output == '{"dec":2}' && -z $stderr ]]
 }
 
-@test "an export warns of generated names of members" {
+@test "every format warns of generated names of members" {
 	add '{"data":{"t":7,"T":1704099590998}}'
-	sc-sql t --infer --format parquet 'FROM log' >out 2>err
-	grep "renamed columns.*for the key 'T'" err
-	sc-sql t --infer --format arrow 'SELECT [data] l, data."T" AS T FROM log' >out 2>err
-	grep "renamed columns.*for the key 'T'" err
-	sc-sql t --infer --format parquet 'SELECT data.t, data."T" AS name FROM log' >out 2>err
-	[[ ! -s err ]]
+	for format in json csv table rows parquet arrow; do
+		sc-sql t --infer --format "$format" 'SELECT data FROM log' >out 2>err
+		grep "renamed columns.*for the key 'T'" err
+	done
+	for value in '[data]' 'array_value(data)' 'MAP {1: data}'; do
+		ask t "SELECT $value v, data.\"T\" AS T FROM log"
+		[[ $stderr == *"renamed columns"*"for the key 'T'"* ]]
+	done
+	ask t 'SELECT data.t, data."T" AS name FROM log'
+	[[ $output == '{"t":7,"name":1704099590998}' && -z $stderr ]]
 }
 
 @test "a terminal is told of --since if a condition on the time limits no scan" {

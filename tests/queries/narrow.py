@@ -167,11 +167,12 @@ def statement(rng: random.Random, templates: list[str]) -> str:
     return rng.choice(templates).format(F=f, G=g, I=rng.choice(INTEGERS), C=condition(rng), D=condition(rng), E=equality)
 
 
-def outcome(command: list[str]) -> tuple[int, str, list[list[str]]]:
-    """The status, the messages without times and without advice that releases lack, and the sorted rows of each statement."""
+def outcome(command: list[str], released: bool) -> tuple[int, str, list[list[str]]]:
+    """The status, the messages without times and without a warning that releases lack, and the sorted rows of each statement."""
     done = subprocess.run(command, capture_output=True, text=True, check=False, env={**os.environ, "TZ": "Asia/Tokyo"})
     results = [sorted(result.splitlines()) for result in done.stdout.split('{"end_of_result":1}\n')]
-    return done.returncode, re.sub(r"[-\d]+T[:.\d]+Z |; the number can change .* AS name", "", done.stderr), results
+    messages = re.sub(r".*renamed columns: .*\n", "", done.stderr) if released else done.stderr
+    return done.returncode, re.sub(r"[-\d]+T[:.\d]+Z ", "", messages), results
 
 
 def main() -> int:
@@ -191,8 +192,9 @@ def main() -> int:
             script = "; SELECT 1 AS end_of_result;\n".join([*statements, statement(rng, LAST)])
             options = [logs[number % len(logs)], "--infer", "--cache-dir", f"cache{seed}-{number}"]
             options += rng.choice([[], [], ["--from", "150"], ["--to", "920"]])
-            got = outcome(["sc-sql", *options, script])
-            want = outcome([os.path.join(args.released, "sc-sql"), *options, script if args.released else f"BEGIN; {script}"])
+            got = outcome(["sc-sql", *options, script], bool(args.released))
+            reference = script if args.released else f"BEGIN; {script}"
+            want = outcome([os.path.join(args.released, "sc-sql"), *options, reference], bool(args.released))
             scripts += 1
             completed += len(want[2])
             if got != want:
