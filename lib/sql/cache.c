@@ -258,32 +258,49 @@ static int open_verified(const struct sc_sql_cache *cache)
 	return fd;
 }
 
-int sc_sql_cache_verify(const struct sc_sql_cache *cache, const struct sc_sql_cache_object *object,
-			int fd, struct sc_err *err)
+/* Returns whether the table had TOKEN. */
+static bool look_up(const struct sc_sql_cache *cache, uint64_t token, bool add)
 {
-	uint64_t token, bucket[VERIFIED_WAYS] = { 0 };
+	uint64_t bucket[VERIFIED_WAYS] = { 0 };
+	off_t at = (off_t)(token % VERIFIED_BUCKETS * sizeof(bucket));
+	int verified = open_verified(cache);
 	bool known = false;
-	struct stat st;
-	int rc, verified;
-	off_t at;
 
-	if (!object->hashed)
-		return 0;
-	if (object->size < REMEMBER_BYTES || fstat(fd, &st) < 0)
-		return check_sum(cache, object, fd, err);
-	token = token_of(object, &st);
-	at = (off_t)(token % VERIFIED_BUCKETS * sizeof(bucket));
-	verified = open_verified(cache);
 	if (verified >= 0 && pread(verified, bucket, sizeof(bucket), at) > 0)
 		for (size_t i = 0; i < VERIFIED_WAYS; i++)
 			known |= bucket[i] == token;
-	rc = known ? 0 : check_sum(cache, object, fd, err);
-	if (!known && rc == 0 && verified >= 0) {
+	if (!known && add && verified >= 0) {
 		memmove(bucket + 1, bucket, sizeof(bucket) - sizeof(*bucket));
 		bucket[0] = token;
 		(void)!pwrite(verified, bucket, sizeof(bucket), at);
 	}
 	sc_close(&verified);
+	return known;
+}
+
+bool sc_sql_cache_is_verified(const struct sc_sql_cache *cache,
+			      const struct sc_sql_cache_object *object, int fd)
+{
+	struct stat st;
+
+	return fstat(fd, &st) == 0 && look_up(cache, token_of(object, &st), false);
+}
+
+int sc_sql_cache_verify(const struct sc_sql_cache *cache, const struct sc_sql_cache_object *object,
+			int fd, struct sc_err *err)
+{
+	struct stat st;
+	int rc;
+
+	if (!object->hashed)
+		return 0;
+	if (object->size < REMEMBER_BYTES || fstat(fd, &st) < 0)
+		return check_sum(cache, object, fd, err);
+	if (look_up(cache, token_of(object, &st), false))
+		return 0;
+	rc = check_sum(cache, object, fd, err);
+	if (rc == 0)
+		look_up(cache, token_of(object, &st), true);
 	return rc;
 }
 

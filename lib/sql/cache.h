@@ -46,6 +46,8 @@ int sc_sql_cache_fetch(const struct sc_sql_cache *cache, const struct sc_sql_cac
  */
 int sc_sql_cache_verify(const struct sc_sql_cache *cache, const struct sc_sql_cache_object *object, int fd,
 			struct sc_err *err);
+/* Whether FD is known to match. */
+bool sc_sql_cache_is_verified(const struct sc_sql_cache *cache, const struct sc_sql_cache_object *object, int fd);
 void sc_sql_cache_remove(const struct sc_sql_cache *cache, const struct sc_sql_cache_object *object);
 
 /* For sql/sparse.h: a writable file with the size of OBJECT, which counts in full; or -1. */

@@ -4,6 +4,7 @@
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 
@@ -52,11 +53,33 @@ static int reject(struct sc_sql_view *view, struct sc_sql_part *part, struct sc_
 	char name[PATH_MAX];
 
 	part->fd = -1; /* stays open: DuckDB caches footers by the descriptor's number */
-	part->wanted = false;
+	part->wanted = part->unverified = false;
 	snprintf(name, sizeof(name), "%s/%s", dir ? dir : sc_store_url(part->file.store),
 		 part->file.key);
 	sc_err_on(why, "table file", name);
 	return fall_back(view, why, err);
+}
+
+/* Whether the segments have the rows of PART in [FROM, END), for less than its verification costs. */
+static bool prefers_segments(struct sc_sql_view *view, const struct sc_sql_part *part,
+			     uint64_t from, uint64_t end)
+{
+	struct sc_sql_cache cache = cache_of(view);
+	struct sc_err ignored;
+	struct sc_run run;
+	int rc;
+
+	from = MAX(from, part->from);
+	end = MIN(end, part->end);
+	if (part->file.size < LARGE_FILE_BYTES ||
+	    end - from >= part->file_rows / SC_SQL_SMALL_SHARE ||
+	    sc_sql_cache_is_verified(&cache, &part->file, part->fd) ||
+	    sc_history_begin(view->history, from, end, &ignored) < 0)
+		return false;
+	do
+		rc = sc_history_next(view->history, LARGE_FILE_BYTES, &run, &ignored);
+	while (rc == 1 && sc_history_offset(view->history) < end);
+	return rc >= 0;
 }
 
 int sc_sql_parts_verify(struct sc_sql_view *view, uint64_t from, uint64_t end, struct sc_err *err)
@@ -70,6 +93,13 @@ int sc_sql_parts_verify(struct sc_sql_view *view, uint64_t from, uint64_t end, s
 
 		if (!part->unverified || part->end <= from || part->from >= end)
 			continue;
+		if (prefers_segments(view, part, from, end)) {
+			part->unverified =
+				view->sql->has_unverified; /* a later statement may need more */
+			if (!part->unverified)
+				sc_close(&part->fd);
+			continue;
+		}
 		part->unverified = false;
 		if (sc_sql_cache_verify(&cache, &part->file, part->fd, &why) < 0)
 			rc = reject(view, part, &why, err);
@@ -78,33 +108,28 @@ int sc_sql_parts_verify(struct sc_sql_view *view, uint64_t from, uint64_t end, s
 }
 
 /* Other scripts need every file, and verifying those now saves creating the views twice. */
-static bool defer_verification(struct sc_sql *sql, struct sc_sql_part *part)
+static bool may_need_fewer_files(struct sc_span script)
 {
-	struct sc_span script = sc_span_str(sql->script);
 	bool may_have_range = sc_sql_contains(script, "where") &&
 			      sc_sql_contains(script, "_offset sc_time " SC_COLUMNS_TIME);
 
-	part->unverified = part->file.hashed &&
-			   (may_have_range || sc_sql_contains(script, "describe"));
-	sql->has_unverified |= part->unverified;
-	return part->unverified;
+	return may_have_range || sc_sql_contains(script, "describe");
 }
 
 static int open_local(struct sc_sql_view *view, struct sc_sql_part *part, struct sc_err *err)
 {
-	struct sc_sql_cache cache = cache_of(view);
 	char path[PATH_MAX];
 	struct sc_err why;
 	struct stat st;
 
 	snprintf(path, sizeof(path), "%s/%s", sc_store_folder(part->file.store), part->file.key);
+	part->unverified = part->file.hashed;
 	part->fd = open(path, O_RDONLY | O_CLOEXEC);
 	if (part->fd < 0 || fstat(part->fd, &st) < 0)
 		sc_err_sys(&why, SC_E_IO, errno, TRIED);
 	else if ((uint64_t)st.st_size != part->file.size)
 		sc_err_set(&why, SC_E_DATA, TRIED, "its size is not the recorded one");
-	else if (defer_verification(view->sql, part) ||
-		 sc_sql_cache_verify(&cache, &part->file, part->fd, &why) == 0)
+	else
 		return 0;
 	sc_close(&part->fd);
 	return reject(view, part, &why, err);
@@ -354,6 +379,10 @@ int sc_sql_parts_find(struct sc_sql_view *view, struct sc_err *err)
 		rc = add_table(view, &older, err);
 	if (rc == 0)
 		rc = add_table(view, &newer, err);
+	if (view->part_count && may_need_fewer_files(sc_span_str(view->sql->script)))
+		view->sql->has_unverified = true;
+	else if (rc == 0)
+		rc = sc_sql_parts_verify(view, view->from, view->end, err);
 	sc_iceberg_close(older.opened);
 	sc_iceberg_close(newer.opened);
 	return rc;
@@ -375,7 +404,9 @@ int sc_sql_parts_hold(struct sc_sql_view *view, struct sc_err *err)
 	for (uint64_t at = state.first_offset > view->from ? state.first_offset : view->from;
 	     rc >= 0 && at < view->end;) {
 		if (part < view->part_count && view->parts[part].from <= at) {
-			if (view->parts[part].fd >= 0 && view->parts[part].end > at)
+			if (view->parts[part].fd >= 0 &&
+
+			    view->parts[part].end > at)
 				at = view->parts[part].end;
 			part++;
 			continue;

@@ -17,7 +17,6 @@
 #define GROUPS_MAX 6       /* that one group is divided into */
 #define NEW_GROUPS_MAX 128 /* in one round, since each costs about a millisecond in every plan */
 #define SPLIT_FILES_MAX 2  /* a short range of time can touch two */
-#define DOWNLOAD_SHARE 16  /* for less than 1/16 of a file, its segments are cheaper */
 #define HEAD_OFFSETS 2048  /* a scan starts in the segments, since a LIMIT may end it there */
 
 struct scan {
@@ -151,7 +150,7 @@ static void put_source(struct scan *s, struct sc_db_text *text)
 	while (s->part->end <= from)
 		s->part++;
 	part = s->part;
-	share = part->file_rows / DOWNLOAD_SHARE;
+	share = part->file_rows / SC_SQL_SMALL_SHARE;
 	s->next = part->end < s->end ? part->end : s->end;
 	s->rows = 0;
 	s->from_segments = false;

@@ -19,6 +19,7 @@
 #define SC_SQL_REMOTE "_remote" /* the suffix of the table function of remote.c */
 #define SC_SQL_NO_COLUMN "sc_no_column" /* its additional first column */
 #define SC_SQL_MARK_SIZE 64
+#define SC_SQL_SMALL_SHARE 16 /* for less than 1/16 of a file, its segments are cheaper than all of it */
 
 /* Declares KEY and NAME for each pair in the bytes LIST; see sc_columns_note_rename. */
 #define SC_SQL_EACH_RENAME(list, key, name) \
@@ -60,6 +61,7 @@ struct sc_sql_view {
 	char moved_to[32]; /* the name of the view, if another over it has taken that one */
 	char function[32]; /* the table function of `rows` */
 	struct sc_rows rows;
+	struct sc_rows typed; /* has no rows; see put_files */
 	_Atomic uint64_t segment_offsets; /* how many of its offsets no open Parquet file has */
 	char url[SC_STORE_URL_SIZE];
 	const char *parquet_file; /* the operand, if it is one */
@@ -198,7 +200,7 @@ int sc_sql_result_print(struct sc_sql *sql, duckdb_result *result, bool is_plan,
 int sc_sql_parts_find(struct sc_sql_view *view, struct sc_err *err);
 /* Opens the segments and journals that have the other rows, so that retention cannot end a query. */
 int sc_sql_parts_hold(struct sc_sql_view *view, struct sc_err *err);
-/* Verifies the open files that have rows in [FROM, END). The view must then be created again. */
+/* Verifies the open files that a scan of [FROM, END) should use. The view must then be created again. */
 int sc_sql_parts_verify(struct sc_sql_view *view, uint64_t from, uint64_t end, struct sc_err *err);
 void sc_sql_parts_done(struct sc_sql_view *view);
 bool sc_sql_parts_download(struct sc_sql_view *view, struct sc_sql_part *part); /* any thread */
