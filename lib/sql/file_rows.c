@@ -158,7 +158,7 @@ int sc_sql_rows_register(struct sc_sql_file *f, size_t count, struct sc_err *err
 	view->segment_offsets = count;
 	view->rows = (struct sc_rows){ .place = f->location,
 				       .columns = view->file_columns,
-				       .json_type = true,
+				       .json_alias = "JSON",
 				       .db = f->sql->db,
 				       .owner = view };
 	sc_db_putf(&f->select, " FROM %s(1, %zu)", view->function, count + 1);

@@ -290,7 +290,7 @@ static bool put_value(struct renamer *r, const char *value, duckdb_logical_type 
 
 /*
  * As put_value, but names VALUE only once. DuckDB moves a filter below the UNION of a log, and there
- * would repeat the cast of the whole struct, which parses its json members, for each mention.
+ * would repeat the cast of the whole struct for each mention.
  */
 static bool put_column(struct renamer *r, const char *value, duckdb_logical_type type,
 		       struct sc_db_text *text)

@@ -13,6 +13,7 @@
 #include "table/parquet.h"
 
 #define UNION " UNION ALL BY NAME "
+#define TYPED "_typed" /* the suffix of the table function of `typed` */
 #define ATTEMPTS 8
 #define SLICE_OFFSETS 500000 /* a scan uses one thread, so longer ranges are divided */
 #define SLICES_MAX 8
@@ -112,6 +113,7 @@ int sc_sql_view_open(struct sc_sql *sql, size_t index, struct sc_err *err)
 {
 	struct sc_sql_view *view = &sql->views[index];
 	int rc = open_rows(sql, index, err);
+	char name[sizeof(view->function) + sizeof(TYPED)];
 
 	/* Retention may have removed the first rows before their files were held. */
 	for (int i = 1; rc == SC_E_REFUSED && !sql->options->rows.range.from && i < ATTEMPTS; i++) {
@@ -125,8 +127,12 @@ int sc_sql_view_open(struct sc_sql *sql, size_t index, struct sc_err *err)
 	if (view->part_count && may_expand_to_json(view))
 		sql->large_rows = true;
 	view->rows.columns = view->columns;
-	view->rows.json_type = true;
+	view->rows.json_alias = "JSON";
+	view->typed = (struct sc_rows){ .columns = view->columns, .json_alias = "sc_json" };
+	snprintf(name, sizeof(name), "%s" TYPED, view->function);
 	rc = sc_rows_register(sql->db, view->function, &view->rows, err);
+	if (rc == 0)
+		rc = sc_rows_register(sql->db, name, &view->typed, err);
 	return rc == 0 && view->regions.next ? sc_sql_remote_register(view, err) : rc;
 }
 
@@ -323,6 +329,15 @@ static void put_whole_columns(const struct sc_columns *columns, struct sc_db_tex
 	}
 }
 
+static bool has_json(const struct sc_iceberg_field *fields, size_t count)
+{
+	for (size_t i = 0; i < count; i++)
+		if (fields[i].type == SC_ICEBERG_JSON ||
+		    has_json(fields[i].children, fields[i].child_count))
+			return true;
+	return false;
+}
+
 /* Appends one branch for the files from part FIRST on. Returns the index after them. */
 static size_t put_files(const struct sc_sql_view *view, struct sc_db_text *text, size_t first)
 {
@@ -340,11 +355,17 @@ static size_t put_files(const struct sc_sql_view *view, struct sc_db_text *text,
 			scan = prepare_scan(view, files, NULL);
 		}
 	}
-	sc_db_putf(text, UNION);
+	sc_db_putf(text, UNION "FROM (");
+	/* DuckDB parses a VARCHAR to make it JSON, but not if it first gets another type. */
+	if (has_json(view->columns->fields, view->columns->count)) {
+		sc_sql_view_put_call(view, text, TYPED, 0, 0);
+		sc_db_putf(text, " WHERE false" UNION);
+	}
 	if (files.retyped && takes_single_members(view)) /* such a view is never narrowed */
 		put_whole_columns(view->columns, text);
 	sc_sql_view_put_select(view, scan, text);
 	put_scan(view, files, filter, text);
+	sc_db_putf(text, ")");
 	sc_duckdb.destroy_prepare(&scan);
 	return (size_t)(files.end - view->parts);
 }

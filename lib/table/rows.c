@@ -52,7 +52,7 @@ static uint64_t parameter(duckdb_bind_info info, idx_t index)
 
 duckdb_logical_type sc_rows_type(const struct sc_rows *rows, const struct sc_iceberg_field *field)
 {
-	return sc_vector_type(field, rows->json_type);
+	return sc_vector_type(field, rows->json_alias);
 }
 
 static bool add_result_columns(duckdb_bind_info info, const struct sc_rows *rows)

@@ -21,7 +21,7 @@ struct sc_rows {
 	const char *place, *archive; /* these three as for sc_history_open */
 	const struct sc_store_settings *settings;
 	const struct sc_columns *columns;
-	bool json_type; /* JSON fields have DuckDB's type JSON; Iceberg's files need plain VARCHAR */
+	const char *json_alias; /* the type of JSON fields; NULL for plain VARCHAR, as in Iceberg's files */
 	bool parallel;  /* frames may be decoded by threads other than DuckDB's */
 	/* Unless it is empty, a scan may omit the rows that have neither this text nor an escape. */
 	char required[SC_ROWS_TEXT_SIZE];

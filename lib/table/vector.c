@@ -6,7 +6,7 @@
 #include "base/sys.h"
 #include "json/real.h"
 
-static duckdb_logical_type nested_type(const struct sc_iceberg_field *field, bool json_type)
+static duckdb_logical_type nested_type(const struct sc_iceberg_field *field, const char *json_alias)
 {
 	size_t count = field->child_count, made = 0;
 	duckdb_logical_type *types = sc_calloc(count, sizeof(duckdb_logical_type)), type = NULL;
@@ -16,7 +16,7 @@ static duckdb_logical_type nested_type(const struct sc_iceberg_field *field, boo
 		goto out;
 	for (; made < count; made++) {
 		names[made] = field->children[made].name;
-		types[made] = sc_vector_type(&field->children[made], json_type);
+		types[made] = sc_vector_type(&field->children[made], json_alias);
 		if (!types[made])
 			goto out;
 	}
@@ -34,7 +34,7 @@ out:
 	return type;
 }
 
-duckdb_logical_type sc_vector_type(const struct sc_iceberg_field *field, bool json_type)
+duckdb_logical_type sc_vector_type(const struct sc_iceberg_field *field, const char *json_alias)
 {
 	static const duckdb_type types[] = {
 		[SC_ICEBERG_BOOLEAN] = DUCKDB_TYPE_BOOLEAN,
@@ -50,12 +50,12 @@ duckdb_logical_type sc_vector_type(const struct sc_iceberg_field *field, bool js
 	duckdb_logical_type type;
 
 	if (field->children)
-		return nested_type(field, json_type);
+		return nested_type(field, json_alias);
 	if (field->type == SC_ICEBERG_DECIMAL)
 		return sc_duckdb.create_decimal_type(field->precision, field->scale);
 	type = sc_duckdb.create_logical_type(types[field->type]);
-	if (json_type && field->type == SC_ICEBERG_JSON)
-		sc_duckdb.logical_type_set_alias(type, "JSON");
+	if (json_alias && field->type == SC_ICEBERG_JSON)
+		sc_duckdb.logical_type_set_alias(type, json_alias);
 	return type;
 }
 

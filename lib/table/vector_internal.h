@@ -31,8 +31,8 @@ struct sc_vector {
 	struct sc_json value;           /* from sc_vector_pick */
 };
 
-/* The caller destroys it. NULL: out of memory. JSON_TYPE as in struct sc_rows. */
-duckdb_logical_type sc_vector_type(const struct sc_iceberg_field *field, bool json_type);
+/* The caller destroys it. NULL: out of memory. JSON_ALIAS as in struct sc_rows. */
+duckdb_logical_type sc_vector_type(const struct sc_iceberg_field *field, const char *json_alias);
 
 /* Call sc_vector_done after a failure too. */
 int sc_vector_init(struct sc_vector *v, const struct sc_iceberg_field *field,

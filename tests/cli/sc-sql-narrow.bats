@@ -134,3 +134,32 @@ spoil() { printf spoiled | dd of="$1" bs=1 seek="$2" conv=notrunc status=none; }
 	sc-sql x --infer "EXPLAIN $query" >plan
 	[[ $(<plan) == *READ_PARQUET* && $(<plan) != *'CAST(data'*'CAST(data'* ]]
 }
+
+@test "a short range of an unverified file is read from its segments, if they are intact" {
+	local sum='SELECT sum(data.t) s FROM log' range='sc_offset BETWEEN 9001 AND 9028' # as an hour is of a month
+
+	fill --table --infer
+	size=$(cat t/data/*.parquet | wc -c)
+	reads_at_most $((size / 2)) "$sum WHERE $range" --infer --cache-size 0
+	reads_at_most $((size / 2)) "CREATE TABLE c AS $sum; FROM c" --infer --cache-size 0 --from 9001 --to 9028
+	[[ $(sc-sql t --infer "EXPLAIN $sum WHERE $range") != *READ_PARQUET* ]]
+	[[ $(sc-sql t --infer "$sum WHERE $range; $sum" | jq -sc 'map(.s)') == '[252406,200010000]' ]]
+	[[ $(sc-sql t --infer "EXPLAIN $sum WHERE $range") == *READ_PARQUET* ]]
+
+	for segment in t/sealed/*; do
+		dd if=/dev/zero of="$segment" bs=1K seek=1 count=$(($(wc -c <"$segment") / 1024 - 16)) conv=notrunc status=none
+	done
+	run -65 sc-log read t --from 9001 --to 9028
+	[[ $(sc-sql t --infer --cache-size 0 "$sum WHERE $range") == '{"s":252406}' ]]
+}
+
+@test "json members of a table keep their type and bytes in every kind of statement" {
+	printf '%s\n' '{"j":1.50,"data":{"b":"2.5","l":[1,"x"]}}' '{"j":[],"data":{"b":[1e2],"l":[]}}' | sc-log append -q --create x
+	sc-seal -q x --force --table --infer
+	query='SELECT j, data.l, typeof(data.l) AS type, TRY_CAST(data.b AS DOUBLE) AS b FROM log ORDER BY sc_offset'
+	sc-sql x --infer --segments-only "$query" >want
+	[[ $(head -n 1 want) == '{"j":1.50,"l":[1,"x"],"type":"JSON[]","b":2.5}' ]]
+	for script in "$query" "WITH log AS (FROM log) $query" "CREATE TABLE c AS $query; FROM c"; do
+		sc-sql x --infer "$script" | diff want -
+	done
+}

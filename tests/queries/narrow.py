@@ -73,6 +73,8 @@ LAST = [
     "CREATE MACRO m() AS (SELECT count(data.x) FROM log); SELECT {I}, m() FROM log WHERE {C}",
     "SELECT data.last, {F} FROM log WHERE {C}",
     "SELECT {F} FROM log WHERE data.last = 12 AND {C}",
+    "CREATE TABLE c AS SELECT {F} AS f, {G} AS g FROM log WHERE {C}; SELECT *, typeof(f) FROM c",
+    "PIVOT (SELECT data.s, {F} AS f FROM log WHERE {C}) ON s USING count(f)",
     *USUAL,
 ]
 
