@@ -353,22 +353,11 @@ static bool mark_needed(struct sc_sql_view *view, const char *plan)
 static char *explain(struct sc_sql *sql, const char *statement)
 {
 	struct sc_db_text text = SC_DB_TEXT;
-	duckdb_data_chunk chunk;
-	duckdb_result result;
-	char *plan = NULL;
 
 	if (!statement)
 		return NULL;
 	sc_db_putf(&text, "EXPLAIN (FORMAT json) %s", statement + strspn(statement, "; \t\n"));
-	if (sc_db_run_text(sql->db, &text, SC_SQL_TRIED, &result, NULL) < 0)
-		return NULL;
-	chunk = sc_duckdb.fetch_chunk(result);
-	if (chunk)
-		plan = sc_span_dup(sc_db_string(
-			sc_duckdb.vector_get_data(sc_duckdb.data_chunk_get_vector(chunk, 1)), 0));
-	sc_duckdb.destroy_data_chunk(&chunk);
-	sc_duckdb.destroy_result(&result);
-	return plan;
+	return sc_db_query_string(sql->db, &text);
 }
 
 int sc_sql_remote_plan(struct sc_sql *sql, const char *statement, struct sc_err *err)

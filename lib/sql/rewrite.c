@@ -116,7 +116,7 @@ static void restore(char *label, const char *name, const char *written)
 	}
 }
 
-static void warn_about_name(struct sc_sql *sql, const char *label)
+static void warn_about_name(struct sc_sql *sql, const char *label, const char *qualifier)
 {
 	bool in_rows = sql->options->print.format == SC_PRINT_ROWS &&
 		       !strcasestr(sql->script, "msg");
@@ -134,8 +134,8 @@ static void warn_about_name(struct sc_sql *sql, const char *label)
 				   "the result has '%s' for the key '%s'", name, key);
 			sc_err_next(&warning,
 				    "DESCRIBE shows all names; the number can change with the "
-				    "selected rows, so for a fixed name select \"%s\" AS name",
-				    key);
+				    "selected rows, so for a fixed name select %s\"%s\" AS name",
+				    qualifier, key);
 			sc_sql_warn(sql, &warning);
 		}
 }
@@ -154,7 +154,7 @@ void sc_sql_warn_about_members(struct sc_sql *sql, duckdb_logical_type type)
 		struct sc_bytes name = SC_DB_TEXT.bytes;
 
 		if (sc_sql_restore_names(sql, sc_span_str(given), false, &name) == 0)
-			warn_about_name(sql, name.data);
+			warn_about_name(sql, name.data, "STRUCT.");
 		sc_bytes_done(&name);
 		sc_duckdb.free(given);
 		sc_sql_warn_about_members(sql, sc_duckdb.struct_type_child_type(type, i));
@@ -175,6 +175,6 @@ int sc_sql_label(struct sc_sql *sql, const char *given, struct sc_bytes *label)
 			restore(label->data, rewritten, written);
 	}
 	label->len = strlen(label->data);
-	warn_about_name(sql, label->data);
+	warn_about_name(sql, label->data, "");
 	return 0;
 }

@@ -163,3 +163,9 @@ spoil() { printf spoiled | dd of="$1" bs=1 seek="$2" conv=notrunc status=none; }
 		sc-sql x --infer "$script" | diff want -
 	done
 }
+
+@test "the warning about a generated name shows that a member needs its struct" {
+	echo '{"data":{"t":2,"T":6}}' | sc-log append -q --create x
+	sc-sql x --infer 'FROM log' 2>&1 | grep -F 'select STRUCT."T" AS name'
+	[[ $(sc-sql x --infer 'SELECT data."T" AS name FROM log' 2>&1) == '{"name":6}' ]]
+}
