@@ -95,7 +95,7 @@ static const struct sc_opt options[] = {
 	  .into = offsetof(struct opts, ca),
 	  .help = "trust only the certificate authorities in this PEM file" },
 	SC_OPT_SHORT_HELP("from since until last where reverse payload speed; "
-			  "to count latest times fill verify"),
+			  "to count latest times fill verify exec"),
 	{ .name = NULL },
 };
 

@@ -26,7 +26,7 @@ const struct sc_opt read_options[] = {
 	SHARED_OPTIONS,
 	SC_CONSUMER_OPTIONS(struct read_opts, consumer, "earliest"),
 	SC_OPT_SHORT_HELP("from since follow where payload cursor exec; "
-			  "last count times name exec-retries exec-skip"),
+			  "last count times unique name exec-retries exec-skip"),
 	{ .name = NULL },
 };
 
