@@ -20,21 +20,29 @@ bool sc_sql_is_listed(struct sc_sql *sql, const char *list, struct sc_span word)
 	return found;
 }
 
+static bool is_type(const struct sc_edit *e, size_t at)
+{
+	size_t open = e->tokens[at].parent;
+	bool in_cast = open && sc_edit_is(e, open - 1, "CAST TRY_CAST") &&
+		       sc_edit_is(e, at - 1, "AS");
+	bool after_colons = sc_edit_is(e, at - 1, ":") && sc_edit_is(e, at - 2, ":");
+	bool in_definition = open && !e->tokens[open].opens_query &&
+			     sc_edit_ends_operand(e, at - 1) && sc_edit_is(e, at - 2, "( ,");
+
+	return in_cast || after_colons || in_definition ||
+	       e->tokens[at + 1].text.kind == SC_SQL_STRING;
+}
+
 static void read_words(struct sc_edit *e)
 {
 	struct sc_err warning;
 
 	e->sql->filters_time = false;
 	for (size_t at = e->first; at < e->end; at++) {
-		size_t open = e->tokens[at].parent;
-		bool in_cast = open && sc_edit_is(e, open - 1, "CAST TRY_CAST");
-		bool is_type = (in_cast && sc_edit_is(e, at - 1, "AS")) ||
-			       (sc_edit_is(e, at - 1, ":") && sc_edit_is(e, at - 2, ":"));
-
 		e->sql->filters_time |= e->tokens[at].clause == SC_CLAUSE_WHERE &&
 					sc_edit_is_name(e, at, "sc_time " SC_COLUMNS_TIME);
 		if (!sc_edit_is(e, at, "DECIMAL NUMERIC DEC") || sc_edit_is(e, at + 1, "(") ||
-		    !is_type || e->sql->warned_of_decimal)
+		    !is_type(e, at) || e->sql->warned_of_decimal)
 			continue;
 		e->sql->warned_of_decimal = true;
 		sc_err_set(&warning, SC_E_DATA, "a cast may lose digits",

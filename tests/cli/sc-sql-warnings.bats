@@ -220,7 +220,7 @@ END
 
 @test "a cast to DECIMAL without a scale warns" {
 	add '{"q":"0.0004"}' '{"q":"0.00002"}'
-	for cast in q::DECIMAL 'TRY_CAST(q AS numeric)'; do
+	for cast in q::DECIMAL 'TRY_CAST(q AS numeric)' "DECIMAL '0.0004'" '({q: q}::STRUCT(q DECIMAL)).q'; do
 		ask t "SELECT count(*) n FROM log WHERE $cast > 0"
 		[[ $output == '{"n":0}' && $stderr == *'DECIMAL(18,8)'* ]]
 	done
