@@ -1,6 +1,7 @@
 /* parts.c: the Parquet files that can replace segments in a view. */
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -60,6 +61,55 @@ static int reject(struct sc_sql_view *view, struct sc_sql_part *part, struct sc_
 	return fall_back(view, why, err);
 }
 
+static int by_offset(const void *a, const void *b)
+{
+	const struct sc_held_file *x = a, *y = b;
+
+	return (x->from > y->from) - (x->from < y->from);
+}
+
+/* Opens the log's files for [FROM, END), with at most half of the descriptors. Returns 1 if it has them all. */
+static int hold(struct sc_sql_view *view, uint64_t from, uint64_t end, struct sc_err *err)
+{
+	struct sc_rows *rows = &view->rows;
+	struct sc_log_state state = { .first_offset = UINT64_MAX };
+	struct rlimit limit = { 0 };
+	struct sc_held_file file;
+	uint64_t hole_end;
+	int rc;
+
+	getrlimit(RLIMIT_NOFILE, &limit);
+	rows->log = sc_history_log(view->history);
+	rc = rows->log && from < end ? sc_log_state(rows->log, &state, err) : 0;
+	if (rc < 0)
+		return rc;
+	for (uint64_t at = MAX(from, state.first_offset); at < end;) {
+		if (SC_ARRAY_RESERVE(rows->held, view->held_capacity, rows->held_count + 1) < 0)
+			return sc_err_nomem(err, SC_SQL_TRIED);
+		rc = sc_reader_hold(rows->log, at, &file, err);
+		hole_end = rc == SC_E_DATA ? sc_hole_end(rows->log, at) : 0;
+		if (hole_end > at) { /* a scan takes these rows from the archive */
+			at = hole_end;
+			continue;
+		}
+		if (rc != 1)
+			return rc;
+		if ((rlim_t)file.fd >= limit.rlim_cur / 2) {
+			sc_close(&file.fd);
+			return 0;
+		}
+		rows->held[rows->held_count++] = file;
+		at = file.end;
+	}
+	return 1;
+}
+
+static void sort_held(struct sc_rows *rows)
+{
+	if (rows->held_count)
+		qsort(rows->held, rows->held_count, sizeof(*rows->held), by_offset);
+}
+
 /* Whether the segments have the rows of PART in [FROM, END), for less than its verification costs. */
 static bool prefers_segments(struct sc_sql_view *view, const struct sc_sql_part *part,
 			     uint64_t from, uint64_t end)
@@ -76,9 +126,12 @@ static bool prefers_segments(struct sc_sql_view *view, const struct sc_sql_part 
 	    sc_sql_cache_is_verified(&cache, &part->file, part->fd) ||
 	    sc_history_begin(view->history, from, end, &ignored) < 0)
 		return false;
-	do
+	rc = hold(view, from, end, &ignored);
+	sort_held(&view->rows);
+	if (rc != 1)
+		return false;
+	while (rc == 1 && sc_history_offset(view->history) < end)
 		rc = sc_history_next(view->history, LARGE_FILE_BYTES, &run, &ignored);
-	while (rc == 1 && sc_history_offset(view->history) < end);
 	return rc >= 0;
 }
 
@@ -113,7 +166,7 @@ static bool may_need_fewer_files(struct sc_span script)
 	bool may_have_range = sc_sql_contains(script, "where") &&
 			      sc_sql_contains(script, "_offset sc_time " SC_COLUMNS_TIME);
 
-	return may_have_range || sc_sql_contains(script, "describe");
+	return may_have_range || sc_sql_contains(script, "describe show _outages");
 }
 
 static int open_local(struct sc_sql_view *view, struct sc_sql_part *part, struct sc_err *err)
@@ -193,6 +246,31 @@ static bool has_all_rows(struct sc_sql_view *view, const struct origin *origin,
 	return rc == 1;
 }
 
+/* If --since or --until lies in a missing segment, the view's offsets include all of that. */
+static bool may_exceed_times(struct sc_sql_view *view, const struct sc_iceberg_file *file)
+{
+	const struct sc_range *range = &view->sql->options->rows.range;
+	struct sc_err ignored;
+
+	if (range->since_given && file->min_us < range->since_us &&
+	    sc_history_begin(view->history, view->from, view->from + 1, &ignored) < 0)
+		return true;
+	return range->until_given && file->max_us >= range->until_us &&
+	       sc_history_begin(view->history, view->end - 1, view->end, &ignored) < 0;
+}
+
+void sc_sql_parts_put_range(const struct sc_sql_view *view, const struct sc_sql_part *part,
+			    uint64_t from, uint64_t end, struct sc_db_text *text)
+{
+	const struct sc_range *range = &view->sql->options->rows.range;
+
+	sc_db_putf(text, SC_COLUMNS_OFFSET " BETWEEN %" PRIu64 " AND %" PRIu64, from, end - 1);
+	if (part->by_time && range->since_given)
+		sc_db_putf(text, " AND " SC_COLUMNS_TIME " >= %" PRId64, range->since_us);
+	if (part->by_time && range->until_given)
+		sc_db_putf(text, " AND " SC_COLUMNS_TIME " < %" PRId64, range->until_us);
+}
+
 static int add_file(struct sc_sql_view *view, const struct origin *origin,
 		    const struct sc_iceberg_file *file, struct sc_err *err)
 {
@@ -221,6 +299,7 @@ static int add_file(struct sc_sql_view *view, const struct origin *origin,
 		.may_lack_fields = file->differs ||
 				   (origin->archive && view->columns->version_count > 1),
 		.retyped = file->retyped_nulls,
+		.by_time = may_exceed_times(view, file),
 		.file_first = file->first,
 		.file_rows = file->rows,
 		.fd = -1,
@@ -229,6 +308,8 @@ static int add_file(struct sc_sql_view *view, const struct origin *origin,
 			  .size = file->size,
 			  .hashed = file->hashed },
 	};
+	if (part->by_time)
+		part->whole = part->dense = false;
 	memcpy(part->file.sha256, file->sha256, sizeof(file->sha256));
 	if (!part->file.key)
 		return sc_err_nomem(err, SC_SQL_TRIED);
@@ -388,43 +469,24 @@ int sc_sql_parts_find(struct sc_sql_view *view, struct sc_err *err)
 	return rc;
 }
 
-/* The oldest files expire first, so they get the descriptors: at most half of the limit. */
+/* The oldest files expire first, so they get the descriptors. */
 int sc_sql_parts_hold(struct sc_sql_view *view, struct sc_err *err)
 {
-	struct sc_rows *rows = &view->rows;
-	struct sc_log_state state = { .first_offset = UINT64_MAX };
-	struct rlimit limit = { 0 };
-	uint64_t hole_end;
-	size_t part = 0;
-	int rc;
+	uint64_t from = view->from;
+	int rc = 1;
 
-	getrlimit(RLIMIT_NOFILE, &limit);
-	rows->log = sc_history_log(view->history);
-	rc = rows->log ? sc_log_state(rows->log, &state, err) : 0;
-	for (uint64_t at = state.first_offset > view->from ? state.first_offset : view->from;
-	     rc >= 0 && at < view->end;) {
-		if (part < view->part_count && view->parts[part].from <= at) {
-			if (view->parts[part].fd >= 0 &&
-
-			    view->parts[part].end > at)
-				at = view->parts[part].end;
-			part++;
+	for (size_t i = 0; rc == 1 && i < view->part_count; i++) {
+		if (view->parts[i].fd < 0)
 			continue;
-		}
-		if (SC_ARRAY_RESERVE(rows->held, view->held_capacity, rows->held_count + 1) < 0)
-			return sc_err_nomem(err, SC_SQL_TRIED);
-		rc = sc_reader_hold(rows->log, at, &rows->held[rows->held_count], err);
-		hole_end = rc == SC_E_DATA ? sc_hole_end(rows->log, at) : 0;
-		if (hole_end > at) { /* a scan takes these rows from the archive */
-			at = hole_end;
-			rc = 0;
-			continue;
-		}
-		if (rc != 1 || (rlim_t)rows->held[rows->held_count++].fd >= limit.rlim_cur / 2)
-			break;
-		at = rows->held[rows->held_count - 1].end;
+		rc = hold(view, from, view->parts[i].from, err);
+		from = view->parts[i].end;
 	}
-	return rc == SC_E_REFUSED ? rc : 0; /* a scan reports damage if it reaches it */
+	if (rc == 1)
+		rc = hold(view, from, view->end, err);
+	sort_held(&view->rows);
+	return rc == SC_E_REFUSED || rc == SC_E_NOMEM
+		       ? rc
+		       : 0; /* a scan reports damage if it reaches it */
 }
 
 void sc_sql_parts_done(struct sc_sql_view *view)

@@ -126,10 +126,8 @@ static void put_file(const struct scan *s, struct sc_db_text *text)
 		sc_db_putf(text, ", ");
 		sc_parquet_put_schema(text, s->view->columns);
 	}
-	sc_db_putf(text,
-		   ") " SC_NARROW_SOURCE " WHERE " SC_COLUMNS_OFFSET " BETWEEN %" PRIu64
-		   " AND %" PRIu64,
-		   s->start, s->next - 1);
+	sc_db_putf(text, ") " SC_NARROW_SOURCE " WHERE ");
+	sc_sql_parts_put_range(s->view, s->part, s->start, s->next, text);
 	if (s->rows) /* the offset is the first column */
 		sc_db_putf(text, " ORDER BY 1 OFFSET %" PRIu64, s->rows);
 }

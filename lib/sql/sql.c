@@ -131,23 +131,30 @@ static int add_verified(struct sc_sql *sql, struct sc_err *err)
 	return rc;
 }
 
-static bool reads_no_rows(const char *text)
+/* A wrong answer costs only time, since segments replace the unverified files. */
+static bool reads_no_rows(const struct sc_sql *sql, const char *text)
 {
 	struct sc_sql_token first = sc_sql_token(text);
 
-	return sc_sql_token_is(first, "DESCRIBE SET") &&
-	       !sc_sql_token_is(sc_sql_token(first.end), "VARIABLE");
+	if (sc_sql_token_is(first, "DESCRIBE SHOW"))
+		return true;
+	for (struct sc_sql_token t = first; t.kind; t = sc_sql_token(t.end))
+		for (size_t i = 0; i < sql->options->input_count; i++)
+			if (sc_sql_same_name(t.inner, sc_span_str(sql->views[i].name)) ||
+			    sc_sql_token_is(t, "query query_table"))
+				return false;
+	return sc_sql_token_is(first, "SELECT FROM WITH SET");
 }
 
 /* On a terminal, if a condition on the time spares no segment. */
-static void suggest_since(struct sc_sql *sql)
+static void suggest_since(struct sc_sql *sql, const char *text)
 {
 	const struct sc_sql_view *v = sql->views;
 	struct sc_err warning;
 
 	if (!sql->filters_time || sql->progress.fd < 0 || sql->options->input_count > 1 ||
 	    sql->options->rows.range.since_given || v->segment_offsets < SLOW_SCAN_OFFSETS ||
-	    v->segment_offsets < v->end - v->from)
+	    v->segment_offsets < v->end - v->from || (text && reads_no_rows(sql, text)))
 		return;
 	sql->filters_time = false; /* the statement may be tried again */
 	sc_err_set(&warning, SC_E_CONFIG, "reading every segment",
@@ -160,10 +167,11 @@ static void suggest_since(struct sc_sql *sql)
 static int execute_narrowed(struct sc_sql *sql, const char *text,
 			    duckdb_prepared_statement *statement, struct sc_err *err)
 {
-	int rc = sql->has_unverified && !reads_no_rows(text) ? add_verified(sql, err) : 0, ended;
+	int rc = sql->has_unverified && !reads_no_rows(sql, text) ? add_verified(sql, err) : 0,
+	    ended;
 	bool may_be_view = rc < 0;
 
-	suggest_since(sql);
+	suggest_since(sql, text);
 	if (rc == 0)
 		rc = prune(sql, text, statement, err);
 	if (rc == 0)
@@ -187,12 +195,12 @@ static int plan_and_execute(struct sc_sql *sql, const char *text, bool may_narro
 
 	if (text && may_narrow && !sql->has_own_state && sc_narrow_begin(sql, text))
 		return execute_narrowed(sql, text, statement, err);
-	if (sql->has_unverified && !(text && reads_no_rows(text))) {
+	if (sql->has_unverified && !(text && reads_no_rows(sql, text))) {
 		sql->has_unverified = false;
 		rc = add_verified(sql, err);
 		return rc < 0 ? rc : 1;
 	}
-	suggest_since(sql);
+	suggest_since(sql, text);
 	if (type != DUCKDB_STATEMENT_TYPE_SELECT && type != DUCKDB_STATEMENT_TYPE_SET)
 		sql->has_own_state = true;
 	if (text && sql->remote)

@@ -35,6 +35,7 @@ struct sc_sql_part {
 	bool listed; /* see sc_sql_parts_exists */
 	bool unverified; /* it is open, but no view may read it yet */
 	bool dense;  /* every offset has a row */
+	bool by_time; /* only their times tell which of its rows are selected */
 	bool may_lack_fields; /* of the view: columns or members */
 	bool retyped; /* some fields are null in the file, and have another type there */
 	bool read_sparsely; /* a scan has used a sparse copy */
@@ -61,7 +62,7 @@ struct sc_sql_view {
 	char moved_to[32]; /* the name of the view, if another over it has taken that one */
 	char function[32]; /* the table function of `rows` */
 	struct sc_rows rows;
-	struct sc_rows typed; /* has no rows; see put_files */
+	struct sc_rows typed; /* has no rows; see put_json_types */
 	_Atomic uint64_t segment_offsets; /* how many of its offsets no open Parquet file has */
 	char url[SC_STORE_URL_SIZE];
 	const char *parquet_file; /* the operand, if it is one */
@@ -208,6 +209,9 @@ bool sc_sql_parts_download(struct sc_sql_view *view, struct sc_sql_part *part); 
 int sc_sql_parts_download_fields(struct sc_sql_view *view, struct sc_sql_part *part, struct sc_sparse_fields fields);
 /* Whether the remote file is there, with its recorded size. Any thread. */
 bool sc_sql_parts_exists(struct sc_sql_view *view, const struct sc_sql_part *part);
+/* Appends the condition for the selected rows of PART in [FROM, END). */
+void sc_sql_parts_put_range(const struct sc_sql_view *view, const struct sc_sql_part *part, uint64_t from,
+			    uint64_t end, struct sc_db_text *text);
 void sc_sql_parts_put_paths(const struct sc_sql_view *view, struct sc_db_text *text);
 /* Reads every file. Returns 1 if it has closed one, so that the view must be defined again. */
 int sc_sql_parts_drop_corrupt(struct sc_sql_view *view, struct sc_err *err);

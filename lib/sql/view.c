@@ -274,9 +274,11 @@ static void put_scan(const struct sc_sql_view *view, struct files files, const c
 	sc_db_putf(text, ", hive_partitioning = false) " SC_NARROW_SOURCE);
 	if (filter)
 		sc_db_putf(text, " WHERE %s", filter);
-	if (!files.first->whole)
-		sc_db_putf(text, " %s " SC_COLUMNS_OFFSET " BETWEEN %" PRIu64 " AND %" PRIu64,
-			   filter ? "AND" : "WHERE", files.first->from, files.first->end - 1);
+	if (!files.first->whole) {
+		sc_db_putf(text, " %s ", filter ? "AND" : "WHERE");
+		sc_sql_parts_put_range(view, files.first, files.first->from, files.first->end,
+				       text);
+	}
 }
 
 static duckdb_prepared_statement prepare_scan(const struct sc_sql_view *view, struct files files,
@@ -338,11 +340,39 @@ static bool has_json(const struct sc_iceberg_field *fields, size_t count)
 	return false;
 }
 
+/* Whether a statement may get json members that it does not use. */
+static bool has_whole_json_structs(const struct sc_sql_view *view)
+{
+	for (size_t i = 0; i < view->columns->count; i++)
+		if (view->columns->fields[i].type == SC_ICEBERG_STRUCT &&
+		    has_json(&view->columns->fields[i], 1))
+			return !sc_narrow_omits_members(view);
+	return false;
+}
+
+/*
+ * DuckDB parses a VARCHAR to make it JSON, but not if this empty branch first gives it another type.
+ * A json column gets its final type here, or else no filter on it would reach the files.
+ */
+static void put_json_types(const struct sc_sql_view *view, struct sc_db_text *text)
+{
+	sc_db_putf(text, "SELECT ");
+	for (size_t i = 0; i < view->columns->count; i++) {
+		const struct sc_iceberg_field *field = &view->columns->fields[i];
+
+		sc_db_putf(text, "%s", field->type == SC_ICEBERG_JSON ? "NULL::JSON AS " : "");
+		sc_db_put_name(text, field->name);
+		sc_db_putf(text, ", ");
+	}
+	sc_db_putf(text, "FROM %s" TYPED "(0, 0) WHERE false" UNION, view->function);
+}
+
 /* Appends one branch for the files from part FIRST on. Returns the index after them. */
 static size_t put_files(const struct sc_sql_view *view, struct sc_db_text *text, size_t first)
 {
 	struct files files = group_files(view, &view->parts[first]);
 	const char *filter = view->narrow ? view->narrow->filter : NULL;
+	const bool skips_parsing = has_whole_json_structs(view);
 	const bool may_differ = files.may_lack_fields || files.retyped;
 	duckdb_prepared_statement scan = NULL;
 
@@ -355,12 +385,9 @@ static size_t put_files(const struct sc_sql_view *view, struct sc_db_text *text,
 			scan = prepare_scan(view, files, NULL);
 		}
 	}
-	sc_db_putf(text, UNION "FROM (");
-	/* DuckDB parses a VARCHAR to make it JSON, but not if it first gets another type. */
-	if (has_json(view->columns->fields, view->columns->count)) {
-		sc_sql_view_put_call(view, text, TYPED, 0, 0);
-		sc_db_putf(text, " WHERE false" UNION);
-	}
+	sc_db_putf(text, UNION "%s(", skips_parsing ? "FROM " : "");
+	if (skips_parsing)
+		put_json_types(view, text);
 	if (files.retyped && takes_single_members(view)) /* such a view is never narrowed */
 		put_whole_columns(view->columns, text);
 	sc_sql_view_put_select(view, scan, text);

@@ -169,3 +169,48 @@ spoil() { printf spoiled | dd of="$1" bs=1 seek="$2" conv=notrunc status=none; }
 	sc-sql x --infer 'FROM log' 2>&1 | grep -F 'select STRUCT."T" AS name'
 	[[ $(sc-sql x --infer 'SELECT data."T" AS name FROM log' 2>&1) == '{"name":6}' ]]
 }
+
+@test "retention does not end a query that reads segments in place of an unverified file" {
+	fill --table --infer
+	sc-sql t --infer --threads 1 'SELECT i FROM range(500000) r(i) UNION ALL SELECT data.t FROM log WHERE sc_offset <= 100' | {
+		read -r
+		sc-log trim -q t --before 20001
+		wc -l >count
+	}
+	[[ $(<count) -eq 500099 ]]
+}
+
+@test "statements without the log's rows verify no file" {
+	fill --table --infer
+	size=$(cat t/data/*.parquet | wc -c)
+	for script in 'SHOW log' 'SELECT count(*) FROM log_outages' 'SELECT 1; SELECT data.t FROM log WHERE sc_offset = 9'; do
+		reads_at_most $((size / 10)) "$script" --infer --cache-size 0
+	done
+}
+
+@test "--since and --until select their own rows of a file whose segment is missing" {
+	s3_mock
+	fill --table --infer -A s3://bucket
+	segments=(s3/bucket/t/sealed/*.zst)
+	IFS=- read -r first _ <<<"${segments[1]##*/}"
+	first=$((10#$first + 100))
+	rm "${segments[1]}"
+	at() { date -u -d "@$((1704067200 + $1))" +%FT%TZ; }
+	for place in s3/bucket/t s3://bucket/t; do
+		for range in "$first $((first + 60))" "10 $first" "$first 19990"; do
+			read -r from end <<<"$range"
+			rm -rf cache
+			sc-sql "$place" --infer --since "$(at "$from")" --until "$(at "$end")" \
+				'SELECT count(*) n FROM log; SELECT min(data.t) n FROM log' >got
+			[[ $(jq -sc 'map(.n)' got) == "[$((end - from)),$from]" ]]
+		done
+	done
+}
+
+@test "a filter on a json column or member reaches the Parquet scan" {
+	printf '%s\n' '{"j":1,"data":{"b":1}}' '{"j":[],"data":{"b":[]}}' '{"data":{}}' | sc-log append -q --create x
+	sc-seal -q x --force --table --infer
+	for query in 'FROM log WHERE j IS NULL' 'SELECT sc_offset FROM log WHERE data.b IS NULL'; do
+		[[ $(sc-sql x --infer "EXPLAIN $query") == *READ_PARQUET*Filters:* ]]
+	done
+}
