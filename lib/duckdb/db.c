@@ -74,7 +74,8 @@ static int configure(const struct sc_db *db, const struct sc_db_options *o, duck
 		{ "memory_limit", memory, false },
 		{ "temp_directory", db->spill.path, false },
 		{ "threads", threads, false },
-		{ "async_threads", "1", true }, /* with 0, a recursive query on Parquet can hang */
+		/* With 0, a recursive query on Parquet can hang. */
+		{ "async_threads", o->for_users ? "1" : "0", true },
 		{ "error_on_division_by_zero", "false", true },
 		{ "lambda_syntax", "ENABLE_SINGLE_ARROW", true },
 		{ "legacy_disable_null_type", "true", true },
