@@ -70,7 +70,8 @@ def recover(world: World, log: Log) -> None:
     delete_repeats(world, log)
     if world.chance(0.5):
         world.shell.kill_at = world.pick(["write:1", "write:2", "sync:1", "sync:2", "unlink:1"])
-    result = perform(world, Command(f"sc-log append {log.path}", waiting), lambda _: world.shell.run(command))
+    judged = Command(f"sc-log append {log.path} --recovery", waiting)  # only its judge sees that option
+    result = perform(world, judged, lambda _: world.shell.run(command))
     world.tally["interrupted recoveries" if result.killed else "recoveries"] += 1
     if result.status == 0 and (left := world.local(log).aside):
         world.fault("not-done", f"{command} left {sorted(left)} in a side file")

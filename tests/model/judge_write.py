@@ -1,5 +1,7 @@
 """The commands that create a log, add rows to it, or bring a replica up to date."""
 
+import os
+
 import causes
 import files
 from judges import Judge
@@ -168,6 +170,10 @@ class Append(Update, commands=("sc-log append",)):
     def before(self) -> None:
         super().before()
         self.causes.add("overlap", self.command.has("--source") and self.world.appenders)
+        if self.command.has("--recovery") and os.path.exists(f"{self.log.path}/refused.recovering.jsonl"):
+            # To resume would delete the side file, which may be the only copy of a damaged row.
+            damaged = {row_id(row.line) for row in causes.damaged_rows(self.world, self.log)}
+            self.causes.add("damaged", damaged & self.local.aside)
         if self.command.has("--pairs"):  # copied rows no longer come from their source
             self.world.sent.update({row_id(line): 0 for line in self.command.stdin})
         self.must_warn = self.log and causes.is_future(self.world, self.log, self.local.tip) and not self.world.appenders
