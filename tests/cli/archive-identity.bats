@@ -347,6 +347,30 @@ hide_fork() {
 	[[ $(count t old) == 0 && $(count t new) == 100 ]]
 }
 
+@test "so is a backup, and it reuses no offset" {
+	hide_fork 251
+	mkdir saved
+	sc-log backup t saved/t
+	rm -r t
+	mv saved/t t
+	refuses 77 taken_over job
+	[[ $advice == *'no common row can be compared'*--new-archive*'same history'* ]]
+	eval "$(grep -o 'sc-seal[^;]*' <<<"$advice")"
+	[[ $(sc-log append t <<<'{}' | jq '.[0]') -gt 1000000 ]]
+	[[ $(count t old) == 0 && $(count t new) == 50 ]]
+}
+
+@test "a backup that starts a new archive warns of rows that its original may have archived" {
+	sc-log create u
+	sc-seal u --archive ar
+	seq 9 | sc-log append -q u
+	mkdir saved NEW
+	sc-log backup u saved/u
+	sc-log trim saved/u --before 5 --drop-unarchived
+	run -0 sc-seal saved/u --archive NEW --new-archive
+	[[ $output == *'below offset 5 may be only in the former one'* ]]
+}
+
 @test "a take-over warns if it has no row to compare, also in a dry run" {
 	hide_fork 251
 	run -0 sc-seal t --archive ar --take-over --dry-run

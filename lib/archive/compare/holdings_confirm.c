@@ -21,6 +21,8 @@
 	"if that accepts a loss, then use sc-log replicate --once there and then here, " \
 	"and sc-seal --scrub 0 here; if both are lost"
 #define IF_GONE "; if that was a test or no longer exists"
+#define IF_ORIGINAL_LOST "this is a backup, so leave the archive to the original; if that is lost"
+#define RESTORE_IN_PLACE "sc-log restore %1$s --backup %1$s"
 #define ATTEMPTS 3 /* the owner may replace an object that is being compared */
 
 int sc_holdings_refuse(const struct sc_archive *archive, int code, enum sc_cause cause,
@@ -121,17 +123,34 @@ static void advise_takeover(const struct sc_archive *archive, const char *lead, 
 			    path, url, options);
 }
 
+/* A restore would continue the archive with the backup's later rows, as a takeover does. */
+static void advise_backup(const struct sc_archive *archive, struct sc_err *err)
+{
+	const char *path = SC_WORD(sc_log_path(archive->log)), *url = sc_store_url(archive->store);
+
+	if (may_have_other_history(archive) && ends_before_log(archive))
+		sc_err_next(
+			err,
+			IF_ORIGINAL_LOST
+			", since no common row can be compared, run: " SC_CMD
+			"sc-seal %1$s --archive NEW --new-archive && " RESTORE_IN_PLACE SC_CMD_END
+			"; only if you know that both have the same history, run: " SC_CMD
+				RESTORE_IN_PLACE " --archive %2$s" SC_CMD_END,
+			path, url);
+	else
+		sc_err_next(err,
+			    IF_ORIGINAL_LOST ", run: " SC_CMD RESTORE_IN_PLACE
+					     " --archive %2$s" SC_CMD_END,
+			    path, url);
+}
+
 void sc_holdings_advise_other_owner(const struct sc_archive *archive, struct sc_err *err)
 {
 	if (sc_archive_restores(archive))
 		sc_err_next(err, "use the log there; if it is lost, remove '%s' and restore again",
 			    sc_log_path(archive->log));
 	else if (archive->record.backup_next && !archive->record.epoch)
-		sc_err_next(err,
-			    "this is a backup, so leave the archive to the original; if that is "
-			    "lost, run: " SC_CMD
-			    "sc-log restore %1$s --backup %1$s --archive %2$s" SC_CMD_END,
-			    SC_WORD(sc_log_path(archive->log)), sc_store_url(archive->store));
+		advise_backup(archive, err);
 	else if (archive->record.epoch)
 		advise_takeover(archive, "use the log on that host" IF_GONE, "--take-over", err);
 	else

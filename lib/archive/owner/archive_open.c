@@ -224,9 +224,12 @@ static int warn_of_rows_left(const struct sc_archive *archive, struct sc_err *er
 	const bool had_rows = record->end || record->held.count ||
 			      sc_archive_status_shipped(archive) ||
 			      (record->shared_epoch && !record->epoch);
-	/* Its trim may also rely on another copy's uploads, and does not record them. */
-	const bool may_have_rows = had_rows || (sc_log_store(archive->log) && record->epoch &&
-						!record->pending);
+	/* A backup does not know what its original has archived since. */
+	const bool is_backup = record->backup_next && !record->epoch;
+	/* A replica's trim may rely on another copy's uploads, and does not record them. */
+	const bool may_have_rows = had_rows || is_backup ||
+				   (sc_log_store(archive->log) && record->epoch &&
+				    !record->pending);
 	struct sc_log_state state;
 	struct sc_err warning;
 	int rc;
