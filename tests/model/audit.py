@@ -2,6 +2,7 @@
 
 import itertools
 import json
+import math
 import os
 import re
 from dataclasses import dataclass
@@ -110,6 +111,13 @@ def audit_range(world: World, command: str, rows: list[Row], log: Log | None) ->
         world.fault(rule, f"{command} did not print exactly these rows, which are intact; {result}")
 
 
+def lost_before_restore(world: World, history: list[Row], archive: files.ArchiveFiles) -> set[Row]:
+    """Destroyed rows that the archive knows only as an accepted loss. A restored HISTORY omits them, but its readers may stop."""
+    ends = {row.parent: row.offset for row in history}
+    destroyed = {row for row in world.rows.values() if row.destroyed and row.parent in history and row not in history}
+    return {row for row in destroyed if row.offset < ends.get(row.parent, math.inf) and archive.has_accepted(row)}
+
+
 def view_of_log(world: World, log: Log) -> View:
     local, archive = world.local(log), world.archive(log.archive)
     found = causes.of_own_archive(world, log)
@@ -130,13 +138,14 @@ def view_of_log(world: World, log: Log) -> View:
     excused = excused or needs_archive and (foreign or found.all - explained - {"taken_over"})
     excused = excused or world.incident and world.incident.kind == "journal"  # it cannot know which offsets had rows
     owed = log.owed | local.rows & set(log.history)
-    return View(log.history, owed, at_hand, lost, bool(excused))
+    return View(log.history, owed, at_hand, lost | lost_before_restore(world, log.history, archive), bool(excused))
 
 
-def view_of_archive(archive: files.ArchiveFiles) -> View:
+def view_of_archive(world: World, archive: files.ArchiveFiles) -> View:
     history, owed = timeline(archive.tip), causes.expected_rows(archive)
     given_up = any(row.abandoned and row not in owed and row.offset >= archive.floor for row in history)
-    return View(history, owed, archive.rows, owed - archive.rows | archive.unsent, given_up or causes.has_hole(history, owed))
+    lost = owed - archive.rows | archive.unsent | lost_before_restore(world, history, archive)
+    return View(history, owed, archive.rows, lost, given_up or causes.has_hole(history, owed))
 
 
 def audit_rows(world: World, log: Log) -> None:
@@ -147,7 +156,7 @@ def audit_archive(world: World, archive: files.ArchiveFiles) -> None:
     if strangers := {row for row in archive.rows if not leads_to(row, archive.tip)}:
         world.fault("mixed", f"{archive.path} holds rows of two timelines: {spans(strangers)} do not lead to its last row")
     else:
-        audit_reader(world, f"sc-catchup {files.url(archive.path)}", view_of_archive(archive))
+        audit_reader(world, f"sc-catchup {files.url(archive.path)}", view_of_archive(world, archive))
 
 
 def audit_owner(world: World, log: Log) -> None:

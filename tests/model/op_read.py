@@ -44,7 +44,7 @@ def inspect_archive(world: World, archive: files.ArchiveFiles) -> None:
     """sc-log verify and info agree with the model about an intact archive, and verify fails on a damaged one."""
     if not archive.tip or world.incident:
         return
-    view, url = view_of_archive(archive), files.url(archive.path)
+    view, url = view_of_archive(world, archive), files.url(archive.path)
     world.shell.note(f"sc-log verify {url}; sc-log info {url}")
     verify, info = (world.shell.query(f"sc-log {name} {url} --json") for name in ("verify", "info"))
     if view.lost and verify.status == 0:
@@ -92,7 +92,7 @@ def query(world: World, log: Log) -> None:
     archive = world.archive(log.archive)
     inspect_archive(world, archive)
     if archive.tip and world.chance(0.4):
-        select(world, archive.path, view_of_archive(archive))
+        select(world, archive.path, view_of_archive(world, archive))
     else:
         select(world, log.path, view_of_log(world, log))
     if (rows := readable(world, log)) and world.chance(0.3):
