@@ -472,9 +472,24 @@ static int chain_at_start(struct sc_archive_reader *r, uint64_t first, struct sc
 	return look_again(r, &gap, &r->gone_ship, err);
 }
 
+/*
+ * Whether BLOCK has the row right after a segment of a later owner. That owner may have the rows in other
+ * commits, and so another chain, but its takeover has compared them.
+ */
+static bool follows_successor(const struct sc_archive_reader *r, const struct sc_block *block)
+{
+	const struct sc_archive *archive = r->archive;
+	const size_t i = sc_archive_item_of(archive, r->offset - 1);
+
+	if (!block->rows || block->first > r->offset || block->last < r->offset)
+		return false;
+	return i < archive->count && archive->items[i].last + 1 == r->offset &&
+	       archive->items[i].epoch > r->item.epoch;
+}
+
 static bool continues_chain(const struct sc_archive_reader *r, const struct sc_block *block)
 {
-	if (!r->chained || sc_hash_same(&block->prev, &r->chain))
+	if (!r->chained || sc_hash_same(&block->prev, &r->chain) || follows_successor(r, block))
 		return true;
 	return (block->first > r->offset && reaches(r, block->first)) ||
 	       sc_blocks_restarts_at(r->archive->stream_id, block, r->offset);

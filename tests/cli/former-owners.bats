@@ -41,6 +41,64 @@ ship_in_other_commits() {
 	done
 }
 
+take_over_until_sync() { # N DIRECTORY: it is killed before its Nth sync there
+	rm -f fired
+	SC_FAIL=sync:$1:0:$PWD/$2:$PWD/fired LD_PRELOAD=$SC_BUILD/fault/fail.so \
+		ASAN_OPTIONS=${ASAN_OPTIONS:+$ASAN_OPTIONS:}verify_asan_link_order=0 sc-seal b/t -A A --take-over --jump 0 --ship
+}
+
+@test "shipped rows stay in the archive wherever a takeover by a copy with other commits is killed" {
+	ship_in_other_commits
+	mkdir saved
+	mv A b saved
+	for ((n = 1; ; n++)); do
+		rm -rf A b copy
+		cp -a saved/{A,b} .
+		run take_over_until_sync "$n" A
+		((status == 137)) || break
+		sc-catchup A/t --to 9 --payload | cmp - <(seq 9)
+		sc-log restore -q copy/t -A A --copy
+		sc-catchup copy/t --to 9 --payload | cmp - <(seq 9)
+		sc-seal b/t -A A --ship || sc-seal b/t -A A --ship --take-over --jump 0
+		has_rows A/t 10
+	done
+	((status == 0 && n > 5))
+	has_rows A/t 10
+}
+
+@test "a takeover keeps shipped rows in the archive if its own blocks cannot follow the last segment" {
+	sc-log create t
+	sc-log backup t b/t
+	add 1 3
+	seq 4 6 | sc-log append -q t
+	sc-seal t -A A --ship
+	seq 7 | sc-log append -q b/t
+	sc-seal b/t -A A --take-over --jump 0 --ship
+	has_rows A/t 7
+}
+
+@test "shipped rows are readable while the new owner's segments have replaced only some of them" {
+	for last in 5 6; do
+		rm -rf t b new A/t
+		add 1 3
+		sc-log backup t b/t
+		for first in 4 7; do
+			seq "$first" $((first + 2)) | sc-log append -q t
+			sc-seal t -A A --ship
+		done
+		for row in $(seq 4 "$last"); do echo "$row" | sc-log append -q b/t; done
+		sc-seal b/t --force
+		seq $((last + 1)) 10 | sc-log append -q b/t
+		run -137 take_over_until_sync 1 b/t/sealed
+		[[ -f $(segment A/t 4) ]]
+		has_rows A/t 9
+		run -65 sc-log restore new/t -A A
+		[[ $output == *--partial* ]]
+		sc-log restore new/t -A A --partial
+		has_rows new/t 9
+	done
+}
+
 @test "a dry run foresees that a takeover cannot replace the shipped rows" {
 	add 1 3
 	sc-log backup t b/t

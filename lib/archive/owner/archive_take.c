@@ -91,10 +91,14 @@ static uint64_t lost_end(const struct sc_archive *archive, const struct sc_log_s
 	return MIN(end, MIN(archive->listed_next, log->next_offset));
 }
 
-/* The pieces from offset FROM on will be deleted, so the log must be able to read their rows. */
+/*
+ * The pieces from offset FROM on will be deleted, so the log must be able to read their rows.
+ * 1: it cannot, and that loss is accepted.
+ */
 static int release_pieces(struct sc_archive *archive, uint64_t from, struct sc_err *err)
 {
 	const struct sc_archive_items *ships = &archive->ships;
+	bool loses_rows = false;
 
 	for (size_t i = sc_archive_at(ships->items, ships->count, from); i < ships->count; i++) {
 		const uint64_t last = ships->items[i].last;
@@ -120,8 +124,9 @@ static int release_pieces(struct sc_archive *archive, uint64_t from, struct sc_e
 		if (err)
 			archive->warn(err);
 		sc_err_clear(err);
+		loses_rows = true;
 	}
-	return 0;
+	return loses_rows;
 }
 
 /* Whether the pieces from offset FROM on have rows that the log has deleted, and so cannot ship again. */
@@ -157,17 +162,22 @@ static int find_fork(struct sc_archiver *archiver, uint64_t *ret_from, struct sc
 	if (pieces_have_last_copy(archive, sealed, log.floor))
 		return 0;
 	archiver->holdings.crossed_next = 0;
-	/* Another copy may have got the same rows in other commits; then this log ships them again. */
+	/* Another copy may have got the same rows in other commits. Its pieces then stay valid until a
+	 * segment replaces them, because this run may end before it has uploaded anything. */
 	for (size_t i = ships->count; i-- > 0 && ships->items[i].last >= sealed;) {
 		rc = sc_archive_blocks_chain(archive, &ships->items[i], &hash, err);
 		if (rc == SC_E_DATA) /* the newest intact piece decides */
 			continue;
 		if (rc == 0)
 			rc = sc_blocks_compare(archive->log, ships->items[i].last, &hash, err);
-		if (rc == SC_CHAIN_OTHER) {
+		if (rc != SC_CHAIN_OTHER)
+			return MIN(rc, 0);
+		rc = release_pieces(archive, sealed, err);
+		if (rc == 1) {
 			*ret_from = sealed;
 			archiver->disowned_next = ships->items[i].last + 1;
-			rc = release_pieces(archive, sealed, err);
+		} else {
+			archiver->holdings.crossed_next = ships->items[i].last + 1;
 		}
 		return MIN(rc, 0);
 	}
@@ -261,7 +271,7 @@ static int foresee(struct sc_archiver *archiver, struct sc_archive_seizure *s, s
 		rc = find_jump(archive, s, &jump, &least, err);
 	if (rc == 0)
 		rc = sc_log_state(archive->log, &state, err);
-	if (rc < 0)
+	if (rc != 0)
 		return rc;
 	next = state.next_offset;
 	if (jump > SC_NEXT_MAX || next > SC_NEXT_MAX - jump || least >= SC_NEXT_MAX)

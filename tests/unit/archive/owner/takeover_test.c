@@ -354,7 +354,7 @@ TEST(a_mirror_that_stood_by)
 		CHECK_OK(grow(other, 631, 640, 10), &err);
 		CHECK_OK(work_on(other, &push_ship), &err);
 		CHECK_INT(state_of(other).next_offset, 641);
-		if (way == 1) /* nothing of this one follows the other one's segments */
+		if (way != 2) /* only a segment can follow the other one's objects */
 			CHECK_INT(archive_now().next_offset, 621);
 		else
 			check_holder(other);
