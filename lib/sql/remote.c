@@ -262,7 +262,7 @@ static void divide(struct sc_sql_region *region, size_t count)
 {
 	size_t size = (count + GROUPS_MAX - 1) / GROUPS_MAX;
 
-	for (size_t i = 0; i < count; i++, region = region->next) {
+	for (size_t i = 0; region && i < count; i++, region = region->next) {
 		region->needed = false;
 		region->group = i % size ? 0 : count - i < size ? count - i : size;
 	}
