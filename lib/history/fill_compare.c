@@ -141,15 +141,31 @@ static int add_merged_inserts(struct comparison *c, const struct sc_match *m, st
 	return rc;
 }
 
+static int take_twins(struct comparison *c, const struct sc_match *m, struct sc_err *err)
+{
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < m->other.count; i++) {
+		const struct sc_match_row *row = &m->other.rows[i];
+
+		if (row->twin)
+			rc = sc_ranges_add(&c->f->taken, row->offset, row->offset + 1, err);
+	}
+	return rc;
+}
+
 static int note_pairs(struct comparison *c, const struct sc_match *m, struct sc_err *err)
 {
 	struct sc_fill_stretch *now = &c->now;
 	const bool agrees = llabs(m->ahead_us - now->ahead_us) < SC_MATCH_APART_US;
 	const struct sc_match_row *last;
-	int rc = 0;
+	int rc;
 
-	if (!m->anchor_count || (m->anchor_count < ANCHORS_MIN && c->other_next && !agrees))
+	if (m->anchor_count < ANCHORS_MIN && c->other_next && !agrees)
 		return 0;
+	rc = take_twins(c, m, err);
+	if (rc < 0 || !m->anchor_count)
+		return rc;
 	last = m->anchors[m->anchor_count - 1];
 	if (!now->anchors) {
 		now->other_first = now->other_least = m->anchors[0]->twin->offset;
@@ -161,17 +177,14 @@ static int note_pairs(struct comparison *c, const struct sc_match *m, struct sc_
 	now->ahead_us = m->ahead_us;
 	now->late_us = last->time_us - last->twin->time_us;
 	now->other_last_us = last->twin->time_us;
-	for (const struct sc_match_row *row = m->other.rows;
-	     rc == 0 && row < m->other.rows + m->other.count; row++) {
-		if (!row->twin)
-			continue;
-		rc = sc_ranges_add(&c->f->taken, row->offset, row->offset + 1, err);
-		if (row->time_us <= now->other_last_us + SC_MATCH_APART_US)
+	for (const struct sc_match_row *row = m->other.rows; row < m->other.rows + m->other.count;
+	     row++) {
+		if (row->twin && row->time_us <= now->other_last_us + SC_MATCH_APART_US)
 			now->other_last = MAX(now->other_last, row->offset);
 	}
 	c->other_next = now->other_last + 1;
 	look_for_own_rows(c, m);
-	return rc < 0 ? rc : add_merged_inserts(c, m, err);
+	return add_merged_inserts(c, m, err);
 }
 
 static int compare_stretch(struct comparison *c, uint64_t from, uint64_t end, struct sc_err *err)
@@ -182,7 +195,8 @@ static int compare_stretch(struct comparison *c, uint64_t from, uint64_t end, st
 					   .ahead_us = c->now.ahead_us,
 					   .late_us = c->now.ahead_us };
 	while (rc == 0 && !c->f->own.source.done) {
-		struct sc_match m = { .is_resumed = c->before->is_resumed };
+		struct sc_match m = { .is_resumed = c->before->is_resumed,
+				      .known_ahead_us = c->other_next ? &c->now.ahead_us : NULL };
 
 		rc = read_chunk(c, &m, err);
 		c->now.rows += m.own.count;

@@ -185,6 +185,19 @@ static void describe_difference(struct sc_fill *f)
 				    "and returns null for such rows");
 }
 
+/* Stretch N has no anchor. Its rows may be snapshots, whose place among the other log's is not known. */
+static uint64_t find_cut_by_time(struct plan *p, size_t n)
+{
+	const struct sc_fill_stretch *s = &p->stretches[n];
+	const int64_t last_us = s->last_us - s->ahead_us;
+	const uint64_t from = offset_at(p, last_us - APART_US),
+		       end = offset_at(p, last_us + SC_MATCH_SKEW_US);
+
+	if (s->rows && !p->seams[n - 1].is_gap && has_unpaired(p, from, end))
+		add_range(p, &p->doubtful, from, end);
+	return offset_at(p, last_us);
+}
+
 /* Stretch N lacks the first rows of its channels, which precede it, and the last ones, which follow it. */
 static uint64_t find_cut(struct plan *p, size_t n)
 {
@@ -194,18 +207,20 @@ static uint64_t find_cut(struct plan *p, size_t n)
 	uint64_t cut, near;
 
 	if (!s->anchors)
-		return offset_at(p, s->last_us - s->ahead_us);
+		return find_cut_by_time(p, n);
 	if (p->seams[n].began_us - s->ahead_us < s->other_first_us + SC_MATCH_SKEW_US &&
 	    p->seams[n].is_gap && has_unpaired(p, s->other_least, s->other_first))
 		add_range(p, &p->doubtful, s->other_least,
 			  s->other_first + 1); /* it may be of either */
-	if (p->seams[n - 1].is_gap || sc_ranges_reach(&p->f->taken, s->other_first) > s->other_last)
+	if (p->seams[n - 1].is_gap)
 		return s->other_first;
 	cut = offset_at(p, MIN(opened_us, closing_us));
 	near = offset_at(p, closing_us - APART_US / 2);
-	if (opened_us > closing_us && has_unpaired(p, MAX(near, s->other_first), cut))
+	if (opened_us > closing_us && has_unpaired(p, near, cut))
 		add_range(p, &p->doubtful, near,
 			  s->other_last + 1); /* channels were still beginning */
+	if (sc_ranges_reach(&p->f->taken, s->other_first) > s->other_last)
+		return s->other_first;
 	return MAX(cut, s->other_first);
 }
 

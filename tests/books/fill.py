@@ -24,6 +24,8 @@ from recorders import EPOCH, Recorder, time_text
 
 LENGTH_S = 100
 DELAY_S = 1  # from the feed to a recording, at most
+# Run whatever the seeds. Between two outages, the first log has only a few rows, only snapshots, or a recurring message.
+ALWAYS = {"bitmex": [(traps.seconds_apart, 2), (traps.sequence_gaps, 7)], "binance": [(traps.under_a_second_apart, 1)]}
 KEY = 'select(type != "object" or .heartbeat == null)'
 
 
@@ -125,17 +127,18 @@ def main():
         feeds = {path.name.split(".")[0].lower(): timed.recorded(path) for path in sorted(directory.glob("*.ws.*"))}
     else:
         feeds = {name: lines for name, lines in timed.generated().items() if name in ("busy", "books", "mixed")}
-    failures = []
+    runs, failures = 0, []
     for name, lines in feeds.items():
         repeated = repeat(lines)
-        for case, seed in itertools.product(traps.CASES, range(first, first + count)):
+        for case, seed in [*itertools.product(traps.CASES, range(first, first + count)), *ALWAYS.get(name, [])]:
+            runs += 1
             try:
                 check(repeated, case, seed)
             except AssertionError as error:
                 failures.append(f"{name} {case.__name__} {seed}: {str(error)[:400]}")
         if name in ("kraken", "okx"):
             check_books(lines, Recorded(directory, name))
-    print(f"{len(feeds) * len(traps.CASES) * count} runs, {len(failures)} failed", *failures, sep="\n")
+    print(f"{runs} runs, {len(failures)} failed", *failures, sep="\n")
     return bool(failures)
 
 

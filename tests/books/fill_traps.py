@@ -49,6 +49,13 @@ def seconds_apart(a, b, at):
 
 
 @case
+def under_a_second_apart(a, b, at):
+    reconnect(a, (at, at + 2), (at + 2 + a.rng.uniform(0.3, 1), at + 12))
+    reconnect(b)
+    return EITHER
+
+
+@case
 def far_apart(a, b, at):
     reconnect(a, (at - 15, at - 13), (at + 25, at + 27))
     reconnect(b)

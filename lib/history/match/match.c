@@ -184,7 +184,8 @@ static void align(struct sc_match *m)
 	for (struct sc_match_row *row = m->own.rows; row < m->own.rows + m->own.count; row++) {
 		while (i + 1 < m->anchor_count && m->anchors[i + 1] - row <= row - m->anchors[i])
 			i++;
-		row->aligned_us = row->time_us - ahead_us(m->anchors[i]);
+		row->aligned_us = row->time_us -
+				  (m->anchor_count ? ahead_us(m->anchors[i]) : m->ahead_us);
 	}
 }
 
@@ -259,9 +260,12 @@ void sc_match_pair(struct sc_match *m)
 			m->anchors[m->anchor_count++] = key->own;
 		}
 	}
-	if (!m->anchor_count)
+	if (m->anchor_count)
+		choose_anchors(m);
+	else if (m->known_ahead_us)
+		m->ahead_us = *m->known_ahead_us;
+	else
 		return;
-	choose_anchors(m);
 	align(m);
 	for (size_t i = 0; i < m->key_count; i++) {
 		pair_copies(m, &m->keys[i], SC_MATCH_SKEW_US);

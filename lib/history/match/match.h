@@ -36,7 +36,8 @@ struct sc_match_side {
 struct sc_match {
 	bool is_resumed;                 /* the own rows may begin with a replay of any length */
 	struct sc_match_side own, other; /* the latter has only rows with a key of the former */
-	/* Set by sc_match_pair. Without an anchor, no copies are paired. */
+	const int64_t *known_ahead_us;   /* from earlier rows, or NULL */
+	/* Set by sc_match_pair. Without that or an anchor, no copies are paired. */
 	struct sc_match_row **anchors; /* own rows, in order */
 	size_t anchor_count, pairs;
 	int64_t ahead_us; /* the own clock, at times without lag */
