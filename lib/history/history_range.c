@@ -47,13 +47,13 @@ static bool below_log(const struct sc_log_state *state, int64_t when_us)
 }
 
 /* The search in the log has met damage, as ERR says. The archive has the same rows and times. */
-static int search_archive(struct sc_history *h, int64_t when_us, uint64_t *ret_offset,
-			  struct sc_err *err)
+static int search_archive(struct sc_history *h, const struct sc_range *range, bool start,
+			  uint64_t *ret_offset, struct sc_err *err)
 {
 	struct sc_archive_state kept;
 	struct sc_err ignored;
 	bool found = h->url && sc_history_look(h, &kept, &ignored) == 0 &&
-		     sc_archive_offset_at(h->archive, when_us, ret_offset, &ignored) == 0 &&
+		     sc_archive_time_bound(h->archive, range, start, ret_offset, &ignored) == 0 &&
 		     *ret_offset < MIN(kept.next_offset, kept.common_next);
 
 	return found ? 0 : err->code;
@@ -69,9 +69,9 @@ static int resolve_local(struct sc_history *h, struct sc_range range, bool follo
 
 	if (rc < 0 && sc_damage_caused(&why)) {
 		if (range.since_given && sc_log_offset_at(h->log, range.since_us, &at, &why) < 0)
-			range.since_given = search_archive(h, range.since_us, &since, &why) < 0;
+			range.since_given = search_archive(h, &range, true, &since, &why) < 0;
 		if (range.until_given && sc_log_offset_at(h->log, range.until_us, &at, &why) < 0)
-			range.until_given = search_archive(h, range.until_us, &until, &why) < 0;
+			range.until_given = search_archive(h, &range, false, &until, &why) < 0;
 		rc = sc_range_resolve(&range, h->log, follow, ret_from, ret_end, &why);
 	}
 	if (rc < 0 && err)

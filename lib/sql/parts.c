@@ -110,7 +110,10 @@ static void sort_held(struct sc_rows *rows)
 		qsort(rows->held, rows->held_count, sizeof(*rows->held), by_offset);
 }
 
-/* Whether the segments have the rows of PART in [FROM, END), for less than its verification costs. */
+/*
+ * Whether the log's segments have the rows of PART in [FROM, END), for less than its verification costs.
+ * Those of an archive are not held, so they could expire during the query.
+ */
 static bool prefers_segments(struct sc_sql_view *view, const struct sc_sql_part *part,
 			     uint64_t from, uint64_t end)
 {
@@ -121,7 +124,7 @@ static bool prefers_segments(struct sc_sql_view *view, const struct sc_sql_part 
 
 	from = MAX(from, part->from);
 	end = MIN(end, part->end);
-	if (part->file.size < LARGE_FILE_BYTES ||
+	if (part->file.store != view->log_store || part->file.size < LARGE_FILE_BYTES ||
 	    end - from >= part->file_rows / SC_SQL_SMALL_SHARE ||
 	    sc_sql_cache_is_verified(&cache, &part->file, part->fd) ||
 	    sc_history_begin(view->history, from, end, &ignored) < 0)

@@ -70,8 +70,13 @@ static int select_range(struct sc_sql_view *view, struct sc_err *err)
 /* Refuses expired and lost rows early. A segment that a file replaces may be offline. */
 static int check_range(struct sc_sql_view *view, struct sc_err *err)
 {
+	const uint64_t last = (uint64_t)view->sql->options->rows.last;
+	const bool may_exceed_last = last && view->end > view->from + last;
 	uint64_t from = view->from;
 
+	/* If --last begins in a missing segment, the view's offsets include all of that. */
+	if (may_exceed_last && sc_history_begin(view->history, from, from + 1, err) == SC_E_DATA)
+		return SC_E_DATA;
 	for (size_t i = 0; i < view->part_count && view->parts[i].from == from; i++)
 		from = view->parts[i].end;
 	if (view->part_count && from == view->end)

@@ -48,6 +48,20 @@ downloaded() { awk -v pattern="$1" '$0 ~ pattern { sum += $4 } END { print sum +
 
 spoil() { printf spoiled | dd of="$1" bs=1 seek="$2" conv=notrunc status=none; } # FILE POSITION
 
+at() { date -u -d "@$((1704067200 + $1))" +%FT%TZ; } # the time of that row
+
+# remove_second_segment DIRECTORY...: prints its first offset.
+remove_second_segment() {
+	local directory segments first
+
+	for directory; do
+		segments=("$directory"/sealed/*.zst)
+		rm "${segments[1]}"
+	done
+	IFS=- read -r first _ <<<"${segments[1]##*/}"
+	echo $((10#$first))
+}
+
 @test "random scripts give the results of the full views" {
 	s3_mock
 	"$SC_TESTS/queries/narrow" 1 --scripts "${SC_QUERY_SCRIPTS:-4}" --bucket s3://bucket
@@ -191,11 +205,7 @@ spoil() { printf spoiled | dd of="$1" bs=1 seek="$2" conv=notrunc status=none; }
 @test "--since and --until select their own rows of a file whose segment is missing" {
 	s3_mock
 	fill --table --infer -A s3://bucket
-	segments=(s3/bucket/t/sealed/*.zst)
-	IFS=- read -r first _ <<<"${segments[1]##*/}"
-	first=$((10#$first + 100))
-	rm "${segments[1]}"
-	at() { date -u -d "@$((1704067200 + $1))" +%FT%TZ; }
+	first=$(($(remove_second_segment s3/bucket/t) + 100))
 	for place in s3/bucket/t s3://bucket/t; do
 		for range in "$first $((first + 60))" "10 $first" "$first 19990"; do
 			read -r from end <<<"$range"
@@ -212,5 +222,46 @@ spoil() { printf spoiled | dd of="$1" bs=1 seek="$2" conv=notrunc status=none; }
 	sc-seal -q x --force --table --infer
 	for query in 'FROM log WHERE j IS NULL' 'SELECT sc_offset FROM log WHERE data.b IS NULL'; do
 		[[ $(sc-sql x --infer "EXPLAIN $query") == *READ_PARQUET*Filters:* ]]
+	done
+}
+
+@test "expiry in an archive does not end a query on a short range of an unverified file" {
+	for place in t A/t; do
+		rm -rf t A cache
+		mkdir A
+		fill --table --infer -A "$PWD/A"
+		sc-log trim -q t --before 20001
+		sc-sql "$place" --infer --threads 1 'SELECT i FROM range(500000) r(i) UNION ALL SELECT data.t FROM log WHERE sc_offset <= 100' | {
+			read -r
+			sc-seal -q t -A "$PWD/A" --keep-archive 1MiB
+			wc -l >count
+		}
+		[[ $(<count) -eq 500099 ]]
+		run -79 sc-catchup "$place" --from 1 --to 1
+	done
+}
+
+@test "a time in a segment that both the log and its archive lack does not skip that segment's rows" {
+	mkdir A
+	fill --table --infer -A "$PWD/A"
+	first=$(($(remove_second_segment t A/t) + 100))
+	run -65 sc-catchup t --since "$(at "$first")"
+	run -65 sc-catchup t --since "$(at "$first")" --until "$(at $((first + 60)))"
+	count='SELECT count(*) n FROM log'
+	[[ $(sc-sql t --infer "$count WHERE sc_time >= '$(at "$first")' AND sc_time < '$(at $((first + 60)))'") == '{"n":60}' ]]
+	[[ $(sc-sql t --infer --since "$(at "$first")" "$count") == "{\"n\":$((20001 - first))}" ]]
+}
+
+@test "--last fails if a missing segment hides where its rows begin" {
+	mkdir A
+	fill --table --infer -A "$PWD/A"
+	rows=$((20001 - $(remove_second_segment t A/t)))
+	count='SELECT count(*) n FROM log'
+	run -65 sc-sql A/t --infer --last $((rows - 100)) "$count"
+	[[ $(sc-sql t --infer --last $((rows - 100)) "$count") == "{\"n\":$((rows - 100))}" ]] # the log's index knows
+	for place in t A/t; do
+		for last in 5 "$rows" 20000; do
+			[[ $(sc-sql "$place" --infer --last "$last" "$count") == "{\"n\":$last}" ]]
+		done
 	done
 }
