@@ -41,9 +41,11 @@ def simulate(simulator, lines, *arguments):
         rows = []
 
 
-def has_requested_reconnect(run):
+def has_requested_reconnect(run, is_busy):
     """Its messages are lost at another time than without a standby, as the user's options ask."""
-    is_postponed = run.fault == "notice" and not run.counts["switches"]  # --reconnect-on has waited in vain
+    # A standby may take over just before its own notice. Only a busy feed makes the next one ready in time.
+    switches_max = 1 if run.target == "both" and not is_busy else 0
+    is_postponed = run.fault == "notice" and run.counts["switches"] <= switches_max  # --reconnect-on has waited in vain
     is_for_snapshot = run.fault == "silence" and run.counts["resubscribes"]  # --on-gap reconnect
     return run.counts["reconnects"] == 1 and run.target != "standby" and (is_postponed or is_for_snapshot)
 
@@ -55,11 +57,11 @@ def findings(run, is_busy):
     excess_max_ms = PING_MS + OPENING_MS + MINUTE_MS * (run.mode == "standby")
     found = {
         "missed outside an outage": counts["unreported"],
-        "lost only with a standby": counts["worse"] and not has_requested_reconnect(run),
+        "lost only with a standby": counts["worse"] and not has_requested_reconnect(run, is_busy),
         "repeated or out of order": counts["disordered"],
         "needless reconnect": is_harmless and counts["reconnects"],
         "action without a fault": run.fault == "none" and counts["outages"] + counts["switches"] + counts["closed_standbys"],
-        "lost despite a ready standby": is_covered and counts["lost"] and not has_requested_reconnect(run),
+        "lost despite a ready standby": is_covered and counts["lost"] and not has_requested_reconnect(run, is_busy),
         "outage despite a ready standby": is_covered and run.fault != "silence" and counts["outages"],
         "outage too long": is_busy and run.fault != "silence" and counts["excess_ms"] > excess_max_ms,
         "no standby became ready": counts["stuck"],
