@@ -18,7 +18,7 @@
 #include "log/record.h"
 
 #define NEW_INDEX "index.mdb.new"
-#define REAP_EVERY 1024
+#define REAP_EVERY 64 /* commits; after a reader has died, each adds several pages */
 
 static int lock(const struct sc_log *log, int how, struct sc_err *err)
 {

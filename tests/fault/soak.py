@@ -133,10 +133,11 @@ class Stream:
         unsettled = self.truth.size(self.settled + 1, self.truth.last) if self.settled < self.truth.last else 0
         held = KEEP_LOCAL if self.retains else self.truth.size(1, self.truth.last)
         self.unsettled_max = max(self.unsettled_max, unsettled)
-        there = sum(tree(self.log).values())
+        files = tree(self.log)
+        there = sum(files.values())
         self.largest = max(self.largest, there)
         check(there <= held + 3 * unsettled + 2 * TARGET_MAX + MIB, self.name, "takes", there, "bytes, of which", unsettled,
-              "are of rows that came since a seal went through")
+              "are of rows that came since a seal went through:", files)
 
     # --- at the end ---
 
