@@ -197,7 +197,9 @@ class Seal(Deleting, commands=("sc-seal",)):
         self.command = self.command.copy()
         self.command.options = self.local.limits.over(given)
         may_lag = log.store and (world.counters["schema"] or log.store.limits != self.local.limits or log.store.replaced)
-        self.causes.add("outdated", may_lag or limits.newest(world, log, self.archive).tiers != self.local.limits.tiers)
+        copies_archive = self.command.has("--move-archive") and not self.archive.stream  # with its limits
+        archive = world.archive(log.archive) if copies_archive else self.archive
+        self.causes.add("outdated", may_lag or limits.newest(world, log, archive).tiers != self.local.limits.tiers)
 
     def owners(self) -> set[str | None]:
         return {self.world.local(peer).owner for peer in self.world.peers(self.log)}
