@@ -180,6 +180,8 @@ def damage_file(world: World, log: Log, root: str, kind: str, path: str) -> None
             give_up_damaged_outage(world, restored)
         if root != log.path:
             cure_inherited_outages(world, without_outages, done)
+        elif cured:
+            give_up_damaged_outage(world, log)
     damage.forget(done)
     world.incident = None
 
@@ -189,7 +191,7 @@ def has_outages(log: Log) -> bool:
 
 
 def give_up_damaged_outage(world: World, log: Log) -> None:
-    """A restored log that has uploaded its record with the damaged line has left no intact copy to put back."""
+    """A log that has rewritten or uploaded its record with the damaged line has left no intact copy to put back."""
     report = world.shell.query(f"sc-log check {log.path}").lines
     if report and (advice := re.search(r"if it remains, give it up: (sed -i \d+d \S+\.jsonl)", report[0])):
         world.shell.sh(advice[1])
