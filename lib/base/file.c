@@ -193,22 +193,46 @@ int sc_make_parents(const char *path, bool sync, struct sc_err *err)
 	return 0;
 }
 
+/* Returns the descriptor of the file that is to replace PATH, or an error. */
+static int create_temporary(const char *path, const char *model, mode_t mode,
+			    char temporary[PATH_MAX], struct sc_err *err)
+{
+	int n = snprintf(temporary, PATH_MAX, "%s.%ld.tmp", path, (long)getpid());
+	int fd;
+
+	if (n < 0 || n >= PATH_MAX) {
+		sc_err_set(err, SC_E_CANTCREAT, "cannot create", "the name is too long");
+		sc_err_on(err, "file", path);
+		return SC_E_CANTCREAT;
+	}
+	fd = sc_owner_open(temporary, O_WRONLY | O_TRUNC, mode, model);
+	return fd < 0 ? failed(err, SC_E_CANTCREAT, "cannot create", temporary) : fd;
+}
+
+int sc_replace_probe(const char *path, struct sc_err *err)
+{
+	char temporary[PATH_MAX];
+	int fd = create_temporary(path, path, 0666, temporary, err), rc;
+
+	if (fd < 0)
+		return fd;
+	rc = sc_write_all(fd, "\n", 1, temporary, err);
+	if (close(fd) < 0 && rc == 0)
+		rc = failed(err, SC_E_IO, "cannot close", temporary);
+	unlink(temporary);
+	return rc;
+}
+
 static int replace(const char *path, const char *model,
 		   int (*write)(void *arg, int fd, const char *name, struct sc_err *err), void *arg,
 		   mode_t mode, bool sync, struct sc_err *err)
 {
 	char temporary[PATH_MAX], parent[PATH_MAX];
-	int n = snprintf(temporary, sizeof(temporary), "%s.%ld.tmp", path, (long)getpid());
-	int fd, rc;
+	int fd = create_temporary(path, model, mode, temporary, err), rc;
 
-	if (n < 0 || (size_t)n >= sizeof(temporary) || sc_path_parent(path, parent) < 0) {
-		rc = sc_err_set(err, SC_E_CANTCREAT, "cannot create", "the name is too long");
-		sc_err_on(err, "file", path);
-		return rc;
-	}
-	fd = sc_owner_open(temporary, O_WRONLY | O_TRUNC, mode, model);
 	if (fd < 0)
-		return failed(err, SC_E_CANTCREAT, "cannot create", temporary);
+		return fd;
+	(void)sc_path_parent(path, parent); /* it is shorter than the temporary name */
 	rc = write(arg, fd, temporary, err);
 	if (rc == 0 && sync && sc_sys_fsync(fd) < 0)
 		rc = failed(err, SC_E_IO, "cannot sync", temporary);

@@ -45,6 +45,8 @@ int sc_replace_file_by(const char *path, int (*write)(void *arg, int fd, const c
 /* sc_replace_file, synced, with the owner, group and mode of MODEL (base/owner.h). */
 int sc_replace_file_like(const char *path, struct sc_span data, const char *model,
 			 struct sc_err *err);
+/* Whether a short text could replace PATH now: writes and removes the temporary file, without a sync. */
+int sc_replace_probe(const char *path, struct sc_err *err);
 /* Away with the new names that it left beside PATH when its process was killed. For whoever is the
  * only one that replaces PATH now. */
 void sc_replace_sweep(const char *path);

@@ -30,7 +30,8 @@ struct sc_cursor {
 	char *path, *lock_path, *id_path;
 	int lock_fd;
 	bool is_mount_point; /* which a rename cannot replace */
-	bool exists, bound, refused;
+	bool exists, bound, refused, is_prepared;
+	struct stat stored;  /* the file as this process last synced it, or zero */
 	const char *flaw;    /* why the content cannot be quoted; NULL if it can */
 	char id[ID_MAX + 1]; /* empty if unknown */
 	bool has_value;
@@ -227,12 +228,33 @@ static bool is_mount_point(const char *path)
 
 int sc_cursor_check_movable(const struct sc_cursor *c, struct sc_err *err)
 {
-	if (!c || !c->is_mount_point)
+	if (!c->is_mount_point)
 		return 0;
 	sc_err_set(err, SC_E_IO, "cannot use",
 		   "it is mounted as a single file, so it cannot be replaced");
 	sc_err_on(err, "cursor file", c->path);
 	return sc_err_next(err, "mount its directory instead");
+}
+
+static int name_write_error(const struct sc_cursor *c, int rc, struct sc_err *err)
+{
+	sc_err_on(err, "cursor file", c->path);
+	if (err && (err->errnum == ENOSPC || err->errnum == EDQUOT))
+		sc_err_next(err, "free disk space, then run again");
+	return rc;
+}
+
+int sc_cursor_prepare(struct sc_cursor *c, struct sc_err *err)
+{
+	int rc;
+
+	if (!c || c->is_prepared)
+		return 0;
+	rc = sc_cursor_check_movable(c, err);
+	if (rc == 0)
+		rc = sc_replace_probe(c->path, err);
+	c->is_prepared = rc == 0;
+	return rc < 0 ? name_write_error(c, rc, err) : 0;
 }
 
 static char *with_suffix(const char *path, const char *suffix)
@@ -414,6 +436,39 @@ int sc_cursor_bind(struct sc_cursor *c, struct sc_span stream_id, struct sc_err 
 	return write_id(c, err);
 }
 
+/*
+ * Opens the file if overwriting its last byte gives TEXT, or returns -1. That takes one sync instead
+ * of two, and neither a reader nor a power cut can see half a byte. Another link may be a backup,
+ * which must keep its value.
+ */
+static int open_in_place(const struct sc_cursor *c, struct sc_span text)
+{
+	char present[SC_CURSOR_TEXT];
+	struct stat st;
+	int fd = c->stored.st_size ? open(c->path, O_RDWR | O_NOFOLLOW | O_CLOEXEC) : -1;
+	const bool is_own = fd >= 0 && fstat(fd, &st) == 0 && st.st_nlink == 1 &&
+			    sc_stat_same(&st, &c->stored);
+
+	if (!is_own || read(fd, present, sizeof(present)) != (ssize_t)text.len ||
+	    memcmp(present, text.data, text.len - 1) != 0)
+		sc_close(&fd);
+	return fd;
+}
+
+static int write_text(const struct sc_cursor *c, struct sc_span text, struct sc_err *err)
+{
+	const size_t last = text.len - 1;
+	int fd = open_in_place(c, text), rc;
+
+	if (fd < 0)
+		return sc_replace_file(c->path, text.data, text.len, 0666, true, err);
+	rc = sc_pwrite_all(fd, text.data + last, 1, (off_t)last, c->path, err);
+	if (rc == 0 && sc_sys_fdatasync(fd) < 0)
+		rc = sc_err_sys(err, SC_E_IO, errno, "cannot sync");
+	sc_close(&fd);
+	return rc;
+}
+
 /* Synced: a cursor that a power cut emptied would stop the consumer. An id file that was deleted
  * while we run comes back with the cursor. */
 static int store(struct sc_cursor *c, const char *text, size_t len, struct sc_err *err)
@@ -423,12 +478,13 @@ static int store(struct sc_cursor *c, const char *text, size_t len, struct sc_er
 	if (rc == 0)
 		rc = sc_cursor_check_movable(c, err);
 	if (rc == 0)
-		rc = sc_replace_file(c->path, text, len, 0666, true, err);
+		rc = write_text(c, sc_span(text, len), err);
+	if (rc < 0 || stat(c->path, &c->stored) < 0)
+		c->stored = (struct stat){ 0 };
 	if (rc < 0)
-		sc_err_on(err, "cursor file", c->path);
-	else
-		c->exists = true;
-	return rc;
+		return name_write_error(c, rc, err);
+	c->exists = c->is_prepared = true;
+	return 0;
 }
 
 int sc_cursor_create(struct sc_cursor *c, uint64_t offset, struct sc_err *err)

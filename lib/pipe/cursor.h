@@ -8,7 +8,7 @@
  *           (SC_E_BUSY).
  * Source    streamcast-wire 12; man/sc-sub.1, "THE CURSOR FILE".
  *
- * The file holds decimal digits and nothing else. It is replaced whole and only moves forward.
+ * The file holds decimal digits and nothing else. It changes atomically and only moves forward.
  *
  * FILE.stream-id names the stream that the offset belongs to. It is made durable before the cursor
  * is first written and is ignored while there is no cursor, so neither a crash nor deleting the
@@ -41,9 +41,11 @@ int sc_cursor_reject(const struct sc_cursor *cursor, struct sc_err *err);
 int sc_cursor_bind(struct sc_cursor *cursor, struct sc_span stream_id, struct sc_err *err);
 /* SC_E_REFUSED if the cursor is not below END, the offset of the stream's next row. */
 int sc_cursor_check_end(const struct sc_cursor *cursor, uint64_t end, struct sc_err *err);
-/* SC_E_IO if the file can never be replaced. Ask before delivering a row, which every run would then
- * repeat. CURSOR may be NULL. */
+/* SC_E_IO if the file can never be replaced. */
 int sc_cursor_check_movable(const struct sc_cursor *cursor, struct sc_err *err);
+/* Also fails if it cannot be replaced now, as on a full disk. Call it before delivering a row, which
+ * every run would otherwise repeat. After one success it does nothing. CURSOR may be NULL. */
+int sc_cursor_prepare(struct sc_cursor *cursor, struct sc_err *err);
 /* Unless the file exists, create it with OFFSET, the position before the first row. */
 int sc_cursor_create(struct sc_cursor *cursor, uint64_t offset, struct sc_err *err);
 /* Offer an offset: written if it is higher than any before. */

@@ -61,8 +61,11 @@ static void on_moved(void *arg)
 	struct sc_delivery *d = arg;
 	struct sc_err err;
 
-	if (save(d, &err) < 0)
-		sc_pipe_fail(d->pipe, &err);
+	if (save(d, &err) == 0)
+		return;
+	if (sc_sink_exec(d->pipe->sink)) /* the next start would repeat a further run too */
+		sc_exec_halt(sc_sink_exec(d->pipe->sink));
+	sc_pipe_fail(d->pipe, &err);
 }
 
 static void on_save(void *arg)
@@ -300,7 +303,7 @@ bool sc_delivery_holds(const struct sc_delivery *d)
 int sc_delivery_row(struct sc_delivery *d, const struct sc_data *row, uint64_t key,
 		    struct sc_err *err)
 {
-	int rc = sc_cursor_check_movable(d->cursor, err);
+	int rc = sc_cursor_prepare(d->cursor, err);
 
 	if (rc < 0)
 		return rc;

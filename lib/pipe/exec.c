@@ -52,7 +52,7 @@ struct sc_exec {
 	/* the run */
 	struct sc_child *child; /* NULL = none */
 	struct sc_timer *limit;
-	bool timed_out, warned_unread;
+	bool timed_out, warned_unread, is_halted;
 	size_t run_items, run_bytes;
 	uint64_t run_first, run_last;
 	uint64_t trailing; /* of rows without a line, after the lines that wait */
@@ -136,6 +136,11 @@ void sc_exec_free(struct sc_exec *e)
 	free(e->items);
 	sc_timer_free(e->backoff);
 	free(e);
+}
+
+void sc_exec_halt(struct sc_exec *e)
+{
+	e->is_halted = true;
 }
 
 bool sc_exec_full(const struct sc_exec *e)
@@ -395,7 +400,7 @@ int sc_exec_flush(struct sc_exec *e, struct sc_err *err)
 					    .detached = e->o.timeout_ms > 0 };
 	int rc;
 
-	if (e->child || e->count == 0 || sc_timer_runs(e->backoff))
+	if (e->child || e->is_halted || e->count == 0 || sc_timer_runs(e->backoff))
 		return 0;
 	choose_run(e);
 	if (e->run_last) {

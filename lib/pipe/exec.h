@@ -52,6 +52,7 @@ void sc_exec_free(struct sc_exec *exec);
 /* An empty line is a row that needs no run: it is finished with the ones before it. */
 int sc_exec_put(struct sc_exec *exec, struct sc_span line, uint64_t offset, struct sc_err *err);
 int sc_exec_flush(struct sc_exec *exec, struct sc_err *err); /* starts a run if none is going on */
+void sc_exec_halt(struct sc_exec *exec);                     /* no further run starts */
 bool sc_exec_full(const struct sc_exec *exec);
 bool sc_exec_idle(const struct sc_exec *exec);
 uint64_t sc_exec_pending(const struct sc_exec *exec); /* rows that no run has finished */

@@ -86,7 +86,7 @@ static int turn(void *arg, int fd, int64_t wait_us, struct sc_err *err)
 static int put(void *arg, struct sc_span line, uint64_t offset, struct sc_err *err)
 {
 	struct sc_local *l = arg;
-	int rc = line.len ? sc_cursor_check_movable(cursor_of(l), err) : 0;
+	int rc = line.len ? sc_cursor_prepare(cursor_of(l), err) : 0;
 
 	if (rc == 0)
 		rc = sc_sink_put(l->pipe.sink, line, offset, err);
