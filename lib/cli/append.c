@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <libgen.h>
 #include <limits.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -13,6 +14,8 @@
 #include "base/file.h"
 #include "base/owner.h"
 #include "cli/say.h"
+
+static atomic_bool stdout_had_name, stdout_is_lost;
 
 static off_t file_size(int fd)
 {
@@ -35,12 +38,31 @@ static bool read_back(int fd, char *ret_data, size_t len, off_t at)
 	return got == len;
 }
 
+void sc_append_watch(int fd)
+{
+	if (fd == STDOUT_FILENO && file_size(fd) >= 0 && sc_file_is_named(fd))
+		stdout_had_name = true;
+}
+
+bool sc_append_is_lost(int fd)
+{
+	if (fd != STDOUT_FILENO || !stdout_had_name || sc_file_is_named(fd))
+		return false;
+	if (!atomic_exchange(&stdout_is_lost, true))
+		sc_say(SC_LOSS,
+		       "the file of standard output was deleted or replaced, so further lines are "
+		       "in no file, and no cursor passes them; restart this program, and when you "
+		       "rotate the file, do so before you compress it");
+	return true;
+}
+
 int sc_append_begin(int fd, const char *name, struct sc_err *err)
 {
 	off_t size = file_size(fd);
 	char last;
 	int rc;
 
+	sc_append_watch(fd);
 	if (size <= 0 || !(fcntl(fd, F_GETFL) & O_APPEND) || !read_back(fd, &last, 1, size - 1) ||
 	    last == '\n')
 		return 0;
@@ -77,6 +99,8 @@ int sc_append_lines(int fd, struct sc_span lines, const char *name, struct sc_er
 
 	if (rc < 0)
 		sc_append_undo(fd, sc_span(lines.data, written));
+	else if (written)
+		(void)sc_append_is_lost(fd);
 	return rc;
 }
 

@@ -103,7 +103,7 @@ static int put_row(struct sc_delivery *d, const struct sc_data *row, uint64_t ke
 		return rc;
 	if (!direct)
 		return put_text(d, key, err);
-	sc_sink_commit(d->pipe->sink, d->text_lines > 0, key);
+	sc_sink_commit(d->pipe->sink, d->text_lines, key);
 	d->lines += d->text_lines;
 	return 0;
 }

@@ -312,6 +312,24 @@ static bool blames_row(int status)
 	return WIFEXITED(status) && code != 126 && code != 127 && (code <= 128 || code > 128 + 64);
 }
 
+/* A command that reads nothing of a single row may only need to know that there is one. */
+static void warn_of_unread(struct sc_exec *e, size_t unread_bytes)
+{
+	static const char of_batch[] =
+		"the command succeeded without reading all rows of its batch, and they "
+		"count as finished; read to the end of input, or omit --exec-rows";
+	static const char of_row[] =
+		"the command succeeded without reading all lines that --filter gave for a row, "
+		"and they count as finished; read to the end of input, as with 'while read'";
+
+	e->warned_unread = true;
+	if (e->run_items == 1 && unread_bytes >= e->run_bytes)
+		sc_events_warning(e->events, of_row);
+	else
+		sc_events_loss(e->events, "unread_input", NULL,
+			       e->run_items > 1 ? of_batch : of_row);
+}
+
 static int judge_run(struct sc_exec *e, const struct sc_child_end *end)
 {
 	int rc = sc_child_result(end, "cannot finish", &e->failure);
@@ -323,13 +341,8 @@ static int judge_run(struct sc_exec *e, const struct sc_child_end *end)
 		return sc_err_set(&e->failure, SC_E_PARTIAL, "cannot finish",
 				  "it exceeded --exec-timeout");
 	}
-	if (rc == 0 && end->input_left && !e->warned_unread) {
-		e->warned_unread = true;
-		sc_events_loss(
-			e->events, "unread_input", NULL,
-			"the command succeeded without reading all rows of its batch, and they "
-			"count as finished; read to the end of input, or omit --exec-rows");
-	}
+	if (rc == 0 && end->input_left && !e->warned_unread)
+		warn_of_unread(e, end->input_left);
 	return rc;
 }
 
@@ -410,7 +423,7 @@ int sc_exec_flush(struct sc_exec *e, struct sc_err *err)
 	}
 	options.preface = sc_span_str(e->o.cursor ? "\n" : "");
 	options.input = sc_span(e->lines.data, e->run_bytes);
-	options.watches_input = e->run_items > 1;
+	options.watches_input = memchr(e->lines.data, '\n', e->run_bytes - 1) != NULL;
 	rc = sc_child_start(e->loop, &options, on_end, e, &e->child, err);
 	if (rc < 0) {
 		sc_err_on(err, "command", e->o.command);

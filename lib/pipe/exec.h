@@ -1,5 +1,5 @@
 /*
- * pipe/exec.h: a shell command run once a line, or once a batch of lines, one run at a time.
+ * pipe/exec.h: a shell command run once for the lines of a row, or of a batch of rows, one run at a time.
  *
  * Owns      its buffer and the handle of the child.
  * Units     offsets count rows from 1.

@@ -38,7 +38,8 @@ struct sc_output {
 	struct sc_bytes buf;
 	size_t written;    /* front of buf that is out already */
 	uint64_t position; /* bytes out */
-	uint64_t settled;  /* of a file: bytes that were synced */
+	uint64_t kept;     /* of a file: those written before it was deleted, if it was */
+	uint64_t settled;  /* those of them that were synced */
 	uint64_t taken_offset;
 	bool finishing, backlogged, mid_line, has_synced;
 	struct mark *marks;
@@ -244,6 +245,8 @@ int sc_output_flush(struct sc_output *o, struct sc_err *err)
 		o->written -= removed;
 		o->position -= removed;
 	}
+	if (o->position > o->kept && !sc_append_is_lost(o->fd))
+		o->kept = o->position;
 	if (rc >= 0)
 		o->backlogged = rc == 0;
 	if (rc <= 0)
@@ -351,10 +354,10 @@ void sc_output_finish(struct sc_output *o)
 
 int sc_output_settle(struct sc_output *o, struct sc_err *err)
 {
-	if (o->kind != FILE_ || o->settled == o->position)
+	if (o->kind != FILE_ || o->settled == o->kept)
 		return 0;
 	if (sc_sync_output(o->fd, &o->has_synced) < 0)
 		return write_error(o, errno, err);
-	o->settled = o->position;
+	o->settled = o->kept;
 	return 0;
 }

@@ -13,6 +13,7 @@
  * to work on it, so it counts only once a byte of a later one was taken, or, after
  * sc_output_finish, once all its own bytes were. A socket is the same, told by an empty send queue.
  * A regular file counts once it was synced (sc_output_settle), anything else once written.
+ * What is written to a file after its deletion never counts (cli/append.h).
  */
 #ifndef SC_PIPE_OUTPUT_H
 #define SC_PIPE_OUTPUT_H

@@ -4,25 +4,26 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/file.h"
 #include "base/sync.h"
-#include "net/loop/input.h"
+#include "cli/append.h"
+#include "pipe/acks.h"
 #include "pipe/exec.h"
 #include "pipe/output.h"
-
-#define ACK_LINE_MAX 32
 
 struct sc_sink {
 	struct sc_sink_options o;
 	struct sc_output *output; /* NULL with exec */
 	struct sc_watch *out_watch;
-	struct sc_exec *exec;  /* NULL without */
-	struct sc_input *acks; /* NULL without ack_fd */
-	uint64_t acked;
-	uint64_t last_put;  /* highest offset put */
-	struct stat synced; /* the output of exec, when it was last synced */
+	struct sc_exec *exec; /* NULL without */
+	struct sc_acks *acks; /* NULL without ack_fd */
+	struct stat synced;   /* the output of exec, when it was last synced */
 	bool has_synced;
+	struct stat seen;    /* the same after its last run */
+	bool prints_in_vain; /* it grew after it was deleted */
+	uint64_t kept;       /* the last row that was finished before that */
 	bool was_full;
 	bool has_failed;
 	struct sc_err error;
@@ -37,6 +38,8 @@ static void fail(struct sc_sink *s, const struct sc_err *err)
 	s->error = *err;
 	sc_watch_free(s->out_watch); /* epoll would keep reporting a hang-up */
 	s->out_watch = NULL;
+	if (s->acks)
+		sc_acks_end(s->acks);
 	s->o.failed(s->o.arg, &s->error);
 }
 
@@ -77,6 +80,28 @@ static void on_output(void *arg, int events)
 	tell_room(s);
 }
 
+/* A file that also gets the errors is the job's log, whose rotation must not repeat finished rows. */
+static bool is_error_log(const struct stat *output)
+{
+	struct stat errors;
+
+	return fstat(STDERR_FILENO, &errors) == 0 && errors.st_dev == output->st_dev &&
+	       errors.st_ino == output->st_ino;
+}
+
+static void check_exec_output(struct sc_sink *s)
+{
+	struct stat st;
+
+	if (s->prints_in_vain || fstat(s->o.fd, &st) < 0)
+		return;
+	s->prints_in_vain = st.st_size != s->seen.st_size && !is_error_log(&st) &&
+			    sc_append_is_lost(s->o.fd);
+	s->seen = st;
+	if (!s->prints_in_vain)
+		s->kept = sc_exec_done(s->exec);
+}
+
 /* The cursor moves before the next command starts. */
 static void on_exec_ended(void *arg, const struct sc_err *failure)
 {
@@ -87,7 +112,8 @@ static void on_exec_ended(void *arg, const struct sc_err *failure)
 		fail(s, failure);
 		return;
 	}
-	if (s->o.moved && s->o.ack_fd < 0)
+	check_exec_output(s);
+	if (s->o.moved)
 		s->o.moved(s->o.arg);
 	if (sc_exec_flush(s->exec, &err) < 0)
 		fail(s, &err);
@@ -95,69 +121,19 @@ static void on_exec_ended(void *arg, const struct sc_err *failure)
 		tell_room(s);
 }
 
-static int take_ack(struct sc_sink *s, const struct sc_input_line *ack, struct sc_err *err)
-{
-	static const char advice[] = "write the decimal offset of a finished row, one per line";
-	struct sc_span line = ack->text;
-	uint64_t offset;
-
-	if (ack->too_long) {
-		sc_err_set(err, SC_E_DATA, "cannot accept an acknowledgement",
-			   "the line is too long");
-		return sc_err_next(err, advice);
-	}
-	if (line.len > 0 && line.data[line.len - 1] == '\r')
-		line.len--;
-	if (line.len == 0 || ack->unterminated)
-		return 0;
-	if (!sc_u64_parse(line, &offset)) {
-		sc_err_set(err, SC_E_DATA, "cannot accept an acknowledgement",
-			   "'%.*s' is not an offset", (int)line.len, line.data);
-		return sc_err_next(err, advice);
-	}
-	if (offset > s->last_put) {
-		sc_err_set(err, SC_E_DATA, "cannot accept an acknowledgement",
-			   "offset %llu was not delivered, the last one is %llu",
-			   (unsigned long long)offset, (unsigned long long)s->last_put);
-		return sc_err_next(err, "acknowledge the first element of lines that arrived");
-	}
-	if (offset > s->acked)
-		s->acked = offset;
-	return 0;
-}
-
-/* End of file (no CAUSE) counts as if the reader of the output had left. */
-static void on_acks_lost(void *arg, const struct sc_err *cause)
-{
-	struct sc_err err;
-
-	sc_err_sys(&err, SC_E_IO, cause ? cause->errnum : EPIPE, "cannot read acknowledgements");
-	fail(arg, &err);
-}
-
-static void on_acks(void *arg)
+static void on_acks(void *arg, const struct sc_err *failure)
 {
 	struct sc_sink *s = arg;
-	uint64_t before = s->acked;
-	struct sc_input_line line;
-	struct sc_err err;
 
-	while (sc_input_next(s->acks, &line))
-		if (take_ack(s, &line, &err) < 0) {
-			sc_input_pause(s->acks);
-			fail(s, &err);
-			return;
-		}
-	if (sc_input_ended(s->acks))
-		on_acks_lost(s, NULL);
-	else if (s->acked > before && s->o.moved)
+	if (failure)
+		fail(s, failure);
+	else if (s->o.moved)
 		s->o.moved(s->o.arg);
 }
 
 int sc_sink_new(struct sc_loop *loop, const struct sc_sink_options *options,
 		struct sc_sink **ret_sink, struct sc_err *err)
 {
-	static const struct sc_input_hooks acks = { on_acks, on_acks_lost };
 	struct sc_sink *s = sc_calloc(1, sizeof(*s));
 	int rc = 0;
 
@@ -165,6 +141,8 @@ int sc_sink_new(struct sc_loop *loop, const struct sc_sink_options *options,
 		return sc_err_nomem(err, "cannot set up delivery");
 	s->o = *options;
 	if (options->exec.command) {
+		sc_append_watch(options->fd);
+		(void)fstat(options->fd, &s->seen);
 		rc = sc_exec_new(loop, &options->exec, options->events, on_exec_ended, s, &s->exec,
 				 err);
 	} else {
@@ -173,11 +151,10 @@ int sc_sink_new(struct sc_loop *loop, const struct sc_sink_options *options,
 		if (rc == 0 && sc_output_polls(s->output))
 			rc = sc_watch_new(loop, sc_output_fd(s->output), 0, on_output, s,
 					  &s->out_watch, err);
+		if (rc == 0 && options->ack_fd >= 0)
+			rc = sc_acks_new(loop, options->ack_fd, s->output, on_acks, s, &s->acks,
+					 err);
 	}
-	if (rc == 0 && options->ack_fd >= 0)
-		rc = sc_input_open(loop, options->ack_fd, ACK_LINE_MAX, &acks, s, &s->acks, err);
-	if (s->acks)
-		rc = sc_input_resume(s->acks, err);
 	if (rc < 0) {
 		sc_sink_free(s);
 		return rc;
@@ -190,7 +167,7 @@ void sc_sink_free(struct sc_sink *s)
 {
 	if (!s)
 		return;
-	sc_input_close(s->acks);
+	sc_acks_free(s->acks);
 	sc_watch_free(s->out_watch);
 	sc_exec_free(s->exec);
 	sc_output_close(s->output);
@@ -202,14 +179,23 @@ struct sc_bytes *sc_sink_buffer(struct sc_sink *s)
 	return s->output && !s->has_failed ? sc_output_buffer(s->output) : NULL;
 }
 
-void sc_sink_commit(struct sc_sink *s, bool has_lines, uint64_t offset)
+void sc_sink_commit(struct sc_sink *s, uint64_t lines, uint64_t offset)
 {
 	if (s->output)
 		sc_output_mark(s->output, offset);
-	if (has_lines && offset > s->last_put)
-		s->last_put = offset;
+	if (s->acks)
+		sc_acks_expect(s->acks, offset, lines);
 	if (sc_sink_full(s))
 		s->was_full = true;
+}
+
+static uint64_t count_lines(struct sc_span text)
+{
+	uint64_t lines = 0;
+
+	for (; text.len; lines++)
+		sc_span_split(&text, '\n');
+	return lines;
 }
 
 int sc_sink_put(struct sc_sink *s, struct sc_span line, uint64_t offset, struct sc_err *err)
@@ -224,7 +210,7 @@ int sc_sink_put(struct sc_sink *s, struct sc_span line, uint64_t offset, struct 
 	rc = s->exec ? sc_exec_put(s->exec, line, offset, err)
 		     : sc_output_put(s->output, line, 0, err);
 	if (rc == 0)
-		sc_sink_commit(s, line.len > 0, offset);
+		sc_sink_commit(s, s->acks ? count_lines(line) : 0, offset);
 	return rc;
 }
 
@@ -233,7 +219,7 @@ int sc_sink_put_run(struct sc_sink *s, const struct sc_run *run, struct sc_err *
 	int rc = sc_output_put_run(s->output, run, err);
 
 	if (rc == 0)
-		sc_sink_commit(s, true, run->last);
+		sc_sink_commit(s, 1, run->last);
 	return rc;
 }
 
@@ -281,9 +267,9 @@ uint64_t sc_sink_done(struct sc_sink *s)
 {
 	uint64_t done = s->exec ? sc_exec_done(s->exec) : sc_output_taken(s->output);
 
-	if (s->o.ack_fd >= 0) /* an acknowledgement says more than a line that was taken */
-		return s->acked;
-	return done;
+	if (s->acks) /* an acknowledgement says more than a line that was taken */
+		return sc_acks_done(s->acks);
+	return s->prints_in_vain ? s->kept : done;
 }
 
 uint64_t sc_sink_undelivered(const struct sc_sink *s)
@@ -301,7 +287,7 @@ bool sc_sink_idle(struct sc_sink *s)
 {
 	if (s->exec ? !sc_exec_idle(s->exec) : !sc_output_all_taken(s->output))
 		return false;
-	return s->o.ack_fd < 0 || s->acked >= s->last_put;
+	return !s->acks || sc_acks_idle(s->acks);
 }
 
 /* The command inherits our output, so what it prints to a file is its work on the rows. */

@@ -12,7 +12,7 @@
  * Three manners of finishing a line:
  *   output     the reader of the pipe has taken it and gone on to the next (pipe/output.h)
  *   --exec     the command, given the line (or lines) on its standard input, ended with status 0
- *   --ack-fd   the consumer wrote the offset, or a higher one, back as a line of digits
+ *   --ack-fd   the consumer wrote the offset, or a higher one, back as a line of digits (pipe/acks.h)
  */
 #ifndef SC_PIPE_SINK_H
 #define SC_PIPE_SINK_H
@@ -33,7 +33,7 @@ struct sc_sink_options {
 	const char *name;     /* of fd, for messages */
 	struct sc_exec_options exec; /* its command may be NULL */
 	struct sc_events *events;    /* for exec */
-	int ack_fd;           /* -1 = none */
+	int ack_fd;           /* -1 = none; ignored with exec */
 	void (*room)(void *arg);                            /* it was full and is not any more */
 	void (*drained)(void *arg);                         /* a backlog was written completely; or NULL */
 	void (*moved)(void *arg);                           /* a command or an acknowledgement has finished rows; or NULL */
@@ -50,7 +50,7 @@ void sc_sink_free(struct sc_sink *sink); /* a command that still runs is left to
 int sc_sink_put(struct sc_sink *sink, struct sc_span line, uint64_t offset, struct sc_err *err);
 /* The same without a copy: append to the buffer, then commit. If it is NULL, use sc_sink_put. */
 struct sc_bytes *sc_sink_buffer(struct sc_sink *sink);
-void sc_sink_commit(struct sc_sink *sink, bool has_lines, uint64_t offset);
+void sc_sink_commit(struct sc_sink *sink, uint64_t lines, uint64_t offset);
 /* A line for each of consecutive offsets. Only while sc_sink_buffer is not NULL. */
 int sc_sink_put_run(struct sc_sink *sink, const struct sc_run *run, struct sc_err *err);
 /* No more lines for the moment: let what is buffered out. */

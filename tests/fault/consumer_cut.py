@@ -126,6 +126,33 @@ def the_redirected_output_of_each_reader(folder):
 
 
 @lab.test
+def a_cursor_that_was_moved_in_place(folder):
+    disk = Disk(folder)
+    good("sc-log", "append", disk.log, input=MESSAGES * 9)
+    for last in (3, 10, 12, 20, 29):
+        disk.shell(f"sc-log read data/trades --cursor c --to {last} --exec true")
+        disk.cut()
+        disk.expect("c", [str(last)])
+
+
+@lab.test
+def the_syncs_for_a_backlog(folder):
+    disk, rows = Disk(folder), 1002
+    good("sc-log", "append", disk.log, input=MESSAGES * 333)
+    jobs = {"py.cursor": (0.2, recipe("recipes.md", "Resume a Python consumer").replace("--count 1", "--until-end")),
+            "local": (1.25, "sc-log read data/trades --cursor local --exec 'read -r row'"),
+            "remote": (1.25, "sc-sub $url --start earliest --until-end --cursor remote --exec 'read -r row'")}
+    for cursor, (limit, script) in jobs.items():
+        (disk.path / "job").write_text(script)
+        with disk.served():  # LeakSanitizer cannot run under ptrace
+            disk.shell("ASAN_OPTIONS=detect_leaks=0 strace -f --seccomp-bpf -e fsync,fdatasync -o syncs sh -eu job")
+        disk.expect(cursor, [str(rows)])
+        syncs = sum("sync(" in line for line in disk.lines("syncs"))
+        print(f"{cursor}: {syncs} syncs for {rows} rows")
+        check(0 < syncs <= limit * rows, "too many syncs")
+
+
+@lab.test
 def refused_lines_at_the_exit(folder):
     disk = Disk(folder)
     for n, lines in enumerate([b"1\npong\n2\n", b"pong\n"]):

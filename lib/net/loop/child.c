@@ -164,7 +164,7 @@ static void on_end(void *arg, int events)
 	if (got < 0)
 		end.errnum = errno;
 	if (c->unread_fd >= 0 && ioctl(c->unread_fd, FIONREAD, &unread) == 0)
-		end.input_left = unread > 0 || c->written < c->input.len;
+		end.input_left = (size_t)unread + c->input.len - c->written;
 	read_rest(&c->output);
 	read_rest(&c->errors);
 	close_input(c);

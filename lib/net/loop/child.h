@@ -38,7 +38,7 @@ struct sc_child_end {
 	int status;                    /* as of waitpid(2) */
 	int errnum;                    /* not 0: how it ended cannot be learned (SIGCHLD is ignored) */
 	struct sc_span output, errors; /* what was gathered */
-	bool input_left;               /* with watches_input */
+	size_t input_left;             /* bytes, with watches_input */
 	bool output_cut, errors_cut;   /* there was more */
 };
 

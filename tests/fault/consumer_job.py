@@ -1,0 +1,177 @@
+"""consumer_job.py: a log, a reader and its consumer, as consumer_promise.py combines them."""
+
+import collections
+import gzip
+import json
+import os
+import signal
+import subprocess
+from pathlib import Path
+
+from lab import Program, environment, good, read_ready, small_disk, until
+
+Case = collections.namedtuple("Case", "reader tier where unique count filter sink fault")
+READERS = {"read": "sc-log read src --follow", "tail": "sc-log tail src --follow", "catchup": "sc-catchup src"}
+FILTERS = {"no": None, "none": "select(.n % 3 > 0) | {n, pad}", "one": "{n, pad}", "several": ".data[]"}
+SCRIPTS = ("pipe", "exec", "exec-rows", "ack-fd")
+WRITERS = ("sc-pub", "append")
+BATCH_ROWS = 4
+
+# It waits before the line in the file `gate`, until that file is removed. $1 handles a line.
+SCRIPT = r"""
+gate=
+[ ! -e gate ] || read -r gate <gate
+while read -r line; do
+	if [ "$line" = "$gate" ]; then
+		echo $$ >waiting
+		while [ -e gate ]; do sleep 0.02; done
+	fi
+	eval "$1"
+done
+"""
+
+
+class Server:
+    def __init__(self, folder, name, *options):
+        self.folder, self.name, self.options = folder, name, options
+        self.socket = Path(folder, name + ".socket")
+        self.start()
+
+    def start(self):
+        reader, writer = os.pipe()
+        self.program = Program(self.folder, self.name, "sc-serve", "--listen", "unix:" + self.socket.name, "--ready-fd", writer,
+                               *self.options, pass_fds=[writer], preexec_fn=lambda: os.chdir(self.folder))
+        os.close(writer)
+        assert read_ready(reader), self.program.err()
+        os.close(reader)
+
+    def url(self, stream):
+        return f"ws+unix:{self.socket.name}:/{stream}"
+
+
+class Job:
+    """The cursor and the copy are in `disk`, and so is the output if sc writes it."""
+
+    def __init__(self, folder, case, rng):
+        self.folder, self.case, self.rng = Path(folder), case, rng
+        self.disk = Path(small_disk(folder)) if case.fault == "full" else self.folder / "disk"
+        self.disk.mkdir(exist_ok=True)
+        self.out = (self.disk if case.sink == "file" else self.folder) / "out"
+        self.source, self.copy = self.folder / "src", self.disk / "copy"
+        self.has_cursor = case.sink not in WRITERS and case.reader != "tail"
+        self.servers, self.processes = {}, []
+        self.count, self.errors, self.errors_fd = None, "", None
+        self.out.touch()
+        (self.folder / "script").write_text(SCRIPT)
+        (self.folder / "archive").mkdir()
+
+    def send(self, messages):
+        good("sc-log", "append", "-q", "--create", self.source, input="".join(m + "\n" for m in messages).encode())
+
+    def store(self, messages):
+        """Sends rows, and moves them to the case's tier."""
+        self.send(messages)
+        if self.case.tier != "journal":
+            archive = ["--archive", self.folder / "archive"] if self.case.tier == "archive" else []
+            good("sc-seal", self.source, "--force", *archive)
+        if self.case.tier == "archive":
+            good("sc-log", "trim", self.source, "--before", json.loads(messages[-1])["n"] + 1)
+
+    def serve(self):
+        if self.case.sink in WRITERS:
+            good("sc-log", "append", "--create", "--journal-size", 4096, self.copy)
+        if self.case.sink == "sc-pub":
+            self.servers["copy"] = Server(self.folder, "copy", "--publish", self.copy)
+        if self.case.reader == "sub":
+            self.servers["src"] = Server(self.folder, "src", self.source)
+
+    def reader_command(self):
+        case = self.case
+        if case.reader == "sub":
+            argv = ["sc-sub", self.servers["src"].url("src")] + ["--catch-up"] * (case.tier == "archive")
+        else:
+            needs_archive = case.tier == "archive" and case.reader != "catchup"
+            argv = READERS[case.reader].split() + ["--archive", "archive"] * needs_archive
+        selection = {"--where": case.where and ".keep", "--unique": case.unique and ".key", "--filter": FILTERS[case.filter],
+                     "--unique-within": case.unique and "1h", "--count": self.count}
+        argv += ["-q"] + [f"{option}={value}" for option, value in selection.items() if value]
+        if not self.has_cursor:  # it resumes after what has arrived; a writer accepts any earlier position too
+            stored = [json.loads(line)[0] for line in self.received()]
+            following = max(stored, default=0) + 1
+            start = self.rng.randint(1, following) if case.sink in WRITERS and not case.count else following
+            return argv + [f"--lines=+{start}" if case.reader == "tail" else f"--start={start}"]
+        argv += ["--cursor", "disk/cursor", "--start", "earliest"]
+        if case.sink.startswith("exec"):
+            argv += ["--exec", """sh script 'echo "$line"'"""]
+        return argv + {"exec-rows": ["--exec-rows", str(BATCH_ROWS)], "ack-fd": ["--ack-fd", "0"]}.get(case.sink, [])
+
+    def consumer_command(self):
+        if self.case.sink == "sc-pub":
+            return ["sc-pub", "-q", "--producer", "job", self.servers["copy"].url("copy")]
+        return {"pipe": ["sh", "script", 'echo "$line" >>out'],
+                "ack-fd": ["sh", "script", 'echo "$line" >>out; line=${line#?}; echo "${line%%,*}"'],
+                "append": ["sc-log", "append", "-q", "--sparse", "--source", "job", self.copy]}.get(self.case.sink)
+
+    def start(self):
+        rows, acks, errors = os.pipe(), os.pipe(), os.pipe()
+        out = os.open(self.out, os.O_WRONLY | os.O_APPEND)
+        consumer = self.consumer_command()
+        commands = [(self.reader_command(), acks[0], rows[1] if consumer else out)]
+        if consumer:
+            commands.append((consumer, rows[0], acks[1] if self.case.sink == "ack-fd" else out))
+        self.processes = [subprocess.Popen(argv, stdin=stdin, stdout=stdout, stderr=errors[1], cwd=self.folder,
+                                           env=environment()) for argv, stdin, stdout in commands]
+        for fd in (*rows, *acks, errors[1], out):
+            os.close(fd)
+        self.errors_fd = errors[0]
+        os.set_blocking(self.errors_fd, False)
+
+    def has_ended(self):
+        """Standard error is open as long as any process of the run exists, including a command that was left behind."""
+        try:
+            while self.errors_fd is not None:
+                text = os.read(self.errors_fd, 65536)
+                self.errors += text.decode()
+                if not text:
+                    os.close(self.errors_fd)
+                    self.errors_fd = None
+        except BlockingIOError:
+            return False
+        return True
+
+    def statuses(self):
+        return [process.wait() for process in self.processes]
+
+    def number_in(self, name):
+        file = self.folder / name
+        return int(file.read_text() or 0) if file.exists() else 0
+
+    def received(self):
+        """The consumer's lines. Those of a copy get the offsets of the source, which each message has as `n`."""
+        if self.case.sink in WRITERS:
+            messages = good("sc-log", "read", "--payload", self.copy).out.decode().splitlines()
+            return [f"[{json.loads(m)['n']},{m}]" for m in messages]
+        rotated = self.out.with_name("out.1.gz")
+        data = (gzip.decompress(rotated.read_bytes()) if rotated.exists() else b"") + self.out.read_bytes()
+        return data.decode().split("\n")[:-1]
+
+    def rotate(self):
+        config = self.folder / "logrotate.conf"
+        config.write_text(f"{self.out} {{\nrotate 1\ncreate\ncompress\n}}\n")
+        subprocess.run(["logrotate", "--force", "--state", self.folder / "logrotate.state", config], check=True,
+                       env={"PATH": os.environ["PATH"] + ":/usr/sbin"})
+
+    def kill_consumer(self):
+        os.kill(self.number_in("waiting") if self.case.sink in SCRIPTS else self.processes[1].pid, signal.SIGKILL)
+
+    def open_gate(self):
+        (self.folder / "gate").unlink(missing_ok=True)
+
+    def close(self):
+        self.open_gate()
+        for process in self.processes:
+            process.kill()
+        for server in self.servers.values():
+            server.program.kill()
+        until(self.has_ended, "the job ends")
+        self.statuses()
