@@ -13,12 +13,14 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/file.h"
 #include "kv/heap.h"
 #include "kv/kv_internal.h"
 
 #define SIZE_STANDARD (16ull << 30)
 #define READERS_STANDARD 1024
+#define REOPEN_PAUSE_MAX_US 4000000
 #define FETCH_LEAST_PAGES 4 /* fewer are not worth the call */
 
 /*
@@ -146,6 +148,27 @@ static int find_tables(struct sc_kv *kv, const struct sc_kv_options *options)
 	return !rc && kv->view ? open_view_tables(kv) : rc;
 }
 
+/*
+ * LMDB 0.9.31 destroys the lock file's mutexes when its last user closes it. Processes that are
+ * waiting to open it then get EINVAL from every transaction. Only a sole user initializes the
+ * mutexes again, so they all close the file, and return at different times.
+ */
+static int map_tables(struct sc_kv *kv, const struct sc_kv_options *options)
+{
+	for (uint64_t pause_us = 1000;; pause_us *= 2) {
+		int rc = map_file(kv, options, 0, &kv->env);
+
+		if (rc)
+			return rc;
+		sc_kv_lengthen(kv->env, kv->path);
+		rc = find_tables(kv, options);
+		if (rc != EINVAL || pause_us > REOPEN_PAUSE_MAX_US)
+			return rc;
+		unmap_file(kv);
+		usleep((useconds_t)(pause_us + sc_random_below(pause_us)));
+	}
+}
+
 static int open_env(struct sc_kv *kv, const struct sc_kv_options *options, struct sc_err *err)
 {
 	static const char tried[] = "cannot open";
@@ -163,11 +186,7 @@ static int open_env(struct sc_kv *kv, const struct sc_kv_options *options, struc
 	if (!rc)
 		rc = sc_kv_prepare_lock_file(kv->path, options->readers_max);
 	if (!rc)
-		rc = map_file(kv, options, 0, &kv->env);
-	if (!rc) {
-		sc_kv_lengthen(kv->env, kv->path);
-		rc = find_tables(kv, options);
-	}
+		rc = map_tables(kv, options);
 	if (!rc)
 		rc = mdb_env_get_fd(kv->env, &fd);
 	if (!rc && fstat(fd, &st) < 0)
@@ -285,11 +304,17 @@ void sc_kv_close(struct sc_kv *kv)
 	pthread_mutex_lock(&registry_lock);
 	if (--kv->users == 0) {
 		struct sc_kv **at = &registry;
+		/*
+		 * Earlier releases do not retry as map_tables does, so keep the mutexes intact. If
+		 * the file was replaced, the lock file at its path is another environment's.
+		 */
+		int pin = registry_find(kv->path) == kv ? sc_kv_pin_lock_file(kv->path) : -1;
 
 		while (*at != kv)
 			at = &(*at)->next;
 		*at = kv->next;
 		env_free(kv);
+		sc_close(&pin);
 	}
 	pthread_mutex_unlock(&registry_lock);
 }

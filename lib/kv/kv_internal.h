@@ -61,6 +61,9 @@ int sc_kv_make(const char *path, const struct sc_kv_options *options);
 /* Creates PATH-lock and secures its disk space. 0 or an errno value. Not while this process has the
  * environment open: closing the file would release its locks. */
 int sc_kv_prepare_lock_file(const char *path, unsigned readers);
+/* Until the returned descriptor is closed, LMDB sees one more user of PATH-lock. Close it after the
+ * environment, for the reason above. -1 on failure. */
+int sc_kv_pin_lock_file(const char *path);
 /* A file that is shorter than what it says it holds, a copy that broke off, would be a SIGBUS for
  * whoever reads it. With zeros in place of what is missing LMDB says that it is damaged. */
 void sc_kv_lengthen(MDB_env *env, const char *path);

@@ -1,5 +1,5 @@
 /*
- * kv/lock_file.c: disk space for LMDB's lock file.
+ * kv/lock_file.c: LMDB's lock file: its disk space and its users.
  *
  * Readers and writers change that file through a mapping, so a page that the file system has no
  * block for raises SIGBUS. LMDB creates the file as a hole, and a copy-on-write file system may need
@@ -56,6 +56,11 @@ static int claim_pages(int fd, size_t bytes)
 	return rc;
 }
 
+static bool lock_path(const char *path, char ret_lock[PATH_MAX])
+{
+	return snprintf(ret_lock, PATH_MAX, "%s-lock", path) < PATH_MAX;
+}
+
 int sc_kv_prepare_lock_file(const char *path, unsigned readers)
 {
 	const off_t need = (off_t)readers * READER_BYTES + HEADER_BYTES;
@@ -63,7 +68,7 @@ int sc_kv_prepare_lock_file(const char *path, unsigned readers)
 	struct stat st;
 	int fd, rc;
 
-	if (snprintf(lock, sizeof(lock), "%s-lock", path) >= (int)sizeof(lock))
+	if (!lock_path(path, lock))
 		return ENAMETOOLONG;
 	fd = sc_owner_open(lock, O_RDWR, 0666, path);
 	if (fd < 0)
@@ -77,4 +82,15 @@ int sc_kv_prepare_lock_file(const char *path, unsigned readers)
 		rc = claim_pages(fd, (size_t)st.st_size);
 	close(fd);
 	return rc;
+}
+
+/* Users share a lock on the first byte. This kind of lock also conflicts with the process's own. */
+int sc_kv_pin_lock_file(const char *path)
+{
+	char lock[PATH_MAX];
+	int fd = lock_path(path, lock) ? open(lock, O_RDONLY | O_NONBLOCK | O_CLOEXEC) : -1;
+
+	if (fd >= 0)
+		(void)fcntl(fd, F_OFD_SETLK, &(struct flock){ .l_type = F_RDLCK, .l_len = 1 });
+	return fd;
 }

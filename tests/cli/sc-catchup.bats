@@ -337,6 +337,7 @@ make_both() {
 	await append
 	touch stop
 	await seal
+	cat append.err seal.err # shown on failure
 	[[ $ended -eq 0 ]]
 	sc-catchup t >got
 	[[ $(wc -l <got) -eq 36000 ]]

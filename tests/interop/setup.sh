@@ -28,6 +28,7 @@
 #     ntfy       ntfy/                         conda-forge
 #     toolchain  toolchain/, libcurl-8.14.1/   conda-forge
 #     jq         jq/                           conda-forge
+#     lmdb       lmdb/                         conda-forge: the version of Debian 13
 #     glibc      glibc-amd64/, glibc-arm64/    conda-forge: the oldest C library that `make dist` supports
 #     compose    compose/                      conda-forge
 #     rclone     rclone/                       conda-forge
@@ -219,6 +220,11 @@ build_go() {
 
 go_set() { set_of "$1" "$(cat "$here/$2"/{go.mod,go.sum,main.go})" build_go "$@"; }
 
+install_lmdb() {
+	conda_env lmdb --no-deps "$1"
+	ln -s liblmdb.so "$out/lmdb/lib/liblmdb.so.0" # Debian's name for it
+}
+
 lay_autobahn() {
 	conda_env autobahn python=2.7.15 pip=20.1.1
 	"$out/autobahn/bin/python" -m pip --disable-pip-version-check --no-python-version-warning --quiet \
@@ -280,6 +286,7 @@ install_set() {
 		;;
 	ntfy) conda_set ntfy --no-deps ntfy=2.21.0 ;;
 	jq) conda_set jq jq=1.8.2 ;;
+	lmdb) set_of lmdb 0.9.31 install_lmdb lmdb=0.9.31 ;;
 	java) set_of java "$(<"$here/java/jars.txt")" "$here/fetch-jars.sh" "$here/java/jars.txt" "$out/java" ;;
 	glibc)
 		conda_set glibc-amd64 --no-deps sysroot_linux-64=2.34
@@ -297,14 +304,14 @@ install_set() {
 	*)
 		echo "$0: no set is named '$1'; use quick, venv, python, wsmsg, socketio, clickhouse, node, durable, yjs, s3," \
 			"seaweedfs, minio, porcupine, autobahn, promtool, mosquitto, toolchain, glibc, compose, rclone, etcd," \
-			"nchan, journal, nats, centrifuge, kubernetes, ntfy, postgresql, dataframes, jq or java" >&2
+			"nchan, journal, nats, centrifuge, kubernetes, ntfy, postgresql, dataframes, lmdb, jq or java" >&2
 		exit 64
 		;;
 	esac
 }
 
 [[ $# -gt 0 ]] || set -- quick python socketio clickhouse durable yjs s3 minio porcupine promtool mosquitto rclone etcd postgresql \
-	nchan journal nats ntfy
+	nchan journal nats ntfy lmdb
 for name in "$@"; do
 	install_set "$name"
 done
