@@ -1,4 +1,5 @@
 /* restore.c: a log made anew from its archive. */
+#include <ctype.h>
 #include <stdio.h>
 #include <unistd.h>
 
@@ -218,6 +219,16 @@ static int report_incomplete(const char *path, const struct sc_err *hole, struct
 	return sc_err_next(err, "before the next backup, run: sc-seal %s --scrub 0", SC_WORD(path));
 }
 
+/* USER@HOST:DIR or HOST:/DIR, as for scp. The colon of a time, as in t@09:30, precedes a digit. */
+static bool looks_remote(const char *path)
+{
+	const size_t colon = strcspn(path, ":/");
+
+	if (path[colon] != ':' || isdigit((unsigned char)path[colon + 1]))
+		return false;
+	return path[colon + 1] == '/' || memchr(path, '@', colon);
+}
+
 int run_backup(const void *given, char *const *operands, struct sc_err *err)
 {
 	struct sc_log *log = NULL;
@@ -225,6 +236,11 @@ int run_backup(const void *given, char *const *operands, struct sc_err *err)
 	bool has_hole;
 	int rc = sc_log_open(operands[0], SC_LOG_READ, &log, err);
 
+	if (rc == 0 && looks_remote(operands[1]))
+		sc_say(SC_WARNING,
+		       "'%s' is a directory on this machine; copy the backup to the other host "
+		       "afterwards, or start a local name with ./",
+		       operands[1]);
 	sc_meter_begin("backup", given);
 	if (rc == 0) /* a rebuilt index omits lost files, so the copy would not miss them */
 		rc = sc_damage_check_holes(log, &hole, err);

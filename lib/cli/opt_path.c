@@ -6,17 +6,27 @@
 #include "base/file.h"
 #include "cli/opt_internal.h"
 
+static bool is_local_path(const char *placeholder)
+{
+	static const char *const local[] = {
+		"FILE", "[FILE]", "DIR", "DEST", "LOG", "LOG|DIR", "NAME=LOG", "[NAME=]LOG",
+	};
+
+	for (size_t i = 0; i < SC_COUNT(local); i++)
+		if (!strcmp(placeholder, local[i]))
+			return true;
+	return false;
+}
+
 int sc_opt_check_path(const char *what, const char *placeholder, const char *value,
 		      struct sc_err *err)
 {
-	bool named = !strcmp(placeholder, "NAME=LOG") || !strcmp(placeholder, "[NAME=]LOG");
-	bool log = named || !strcmp(placeholder, "LOG");
 	const char *equals = value + strcspn(value, "=/");
 	size_t shown;
 
-	if (!log && strcmp(placeholder, "FILE") && strcmp(placeholder, "DIR"))
+	if (!is_local_path(placeholder))
 		return 0;
-	if (named && *equals == '=')
+	if (strstr(placeholder, "NAME=") && *equals == '=')
 		value = equals + 1;
 	if (!sc_path_is_url(value))
 		return 0;
@@ -24,7 +34,10 @@ int sc_opt_check_path(const char *what, const char *placeholder, const char *val
 	shown = strchr(value, '@') ? strcspn(value, ":") + 1 : strcspn(value, "?");
 	sc_err_set(err, SC_E_USAGE, "cannot start", "%s takes a local path, not the URL '%.*s%s'",
 		   what, (int)shown, value, value[shown] ? "..." : "");
-	if (log)
+	if (!strcmp(placeholder, "DEST"))
+		sc_err_next(err, "specify a directory, or archive the log with: "
+				 "sc-seal LOG --archive URL --ship");
+	else if (strstr(placeholder, "LOG"))
 		sc_err_next(err, "specify the log's directory, or %s %s",
 			    strncasecmp(value, "ws", 2) ? "print an archive with: sc-catchup"
 							: "subscribe with: sc-sub",

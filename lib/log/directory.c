@@ -6,6 +6,7 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "base/sys.h"
 #include "log/log_internal.h"
 #include "store/store.h"
@@ -44,8 +45,8 @@ static bool has(const char *dir, const char *name)
 
 bool sc_log_is_archive(const char *place)
 {
-	if (sc_store_is_url(place)) /* a directory's name may contain a colon too */
-		return access(place, F_OK) < 0;
+	if (sc_store_is_url(place)) /* s3:/a may be a directory, unlike s3://a */
+		return sc_path_is_url(place) || access(place, F_OK) < 0;
 	/* Either file of each pair stands in for the other. Only a log has an index. */
 	return (has(place, "epoch.json") || has(place, "list.json")) &&
 	       (has(place, SC_LOG_SETTINGS) || has(place, SC_LOG_SETTINGS_COPY)) &&
@@ -95,7 +96,7 @@ int sc_log_list(const char *dir, enum sc_log_presence least, struct sc_log_list 
 	int rc;
 
 	*list = (struct sc_log_list){ .count = 0 };
-	if (sc_log_presence(dir) != SC_LOG_ABSENT)
+	if (sc_path_is_url(dir) || sc_log_presence(dir) != SC_LOG_ABSENT)
 		return 0;
 	stream = opendir(dir);
 	if (!stream && (errno == ENOENT || errno == ENOTDIR))

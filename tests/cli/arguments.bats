@@ -15,6 +15,15 @@ refuses_url() {
 	[[ ! -e s3: && ! -e file: ]]
 }
 
+# The usage line of every program and subcommand.
+synopses() {
+	local program
+
+	for program in "$SC_BUILD"/bin/sc-*; do
+		"$program" --help | sed -nE '1,/^$/ s/^([Uu]sage:)? +(sc-.*)/\2/p'
+	done
+}
+
 @test "every FILE option refuses a URL" {
 	local command option checked=0
 
