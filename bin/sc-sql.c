@@ -141,7 +141,8 @@ static const char *location_of(const char *operand)
 static bool is_file(const char *location)
 {
 	return strcmp(location, "-") == 0 ||
-	       (!sc_path_is_url(location) && access(location, F_OK) == 0 && !has_type(location, S_IFDIR));
+	       (!sc_path_is_url(location) && access(location, F_OK) == 0 &&
+		!has_type(location, S_IFDIR));
 }
 
 static bool is_stdin(const char *location)

@@ -15,27 +15,94 @@ refuses_url() {
 	[[ ! -e s3: && ! -e file: ]]
 }
 
-# The usage line of every program and subcommand.
-synopses() {
+# Every program, or each of its subcommands.
+commands() {
 	local program
 
 	for program in "$SC_BUILD"/bin/sc-*; do
-		"$program" --help | sed -nE '1,/^$/ s/^([Uu]sage:)? +(sc-.*)/\2/p'
+		program=${program##*/}
+		"$program" --help | sed -nE "/^Subcommands:/,/^\$/ s/^  ([a-z-]+).*/$program \1/p" | grep . || echo "$program"
 	done
 }
 
-@test "every FILE option refuses a URL" {
-	local command option checked=0
+@test "every option for a local path refuses a URL" {
+	local option checked=0
 
-	for command in sc-{broker,capture,catchup,pub,seal,serve,sub} 'sc-log '{create,append,migrate} \
-		'sc-node pub' 'sc-streams serve'; do
-		read -ra words <<<"$command"
-		for option in $("${words[@]}" --help | grep -oP '^ +(-., )?\K--[a-z-]+(?= FILE)'); do
+	while read -ra words; do
+		for option in $("${words[@]}" --help | grep -oP '^ +(-., )?\K--[a-z-]+(?= (FILE|DIR|(NAME=)?LOG)( |$))'); do
 			refuses_url "${words[@]}" "$option" s3://bucket/c --version
 			checked=$((checked + 1))
 		done
+	done < <(commands)
+	[[ $checked -ge 100 ]]
+}
+
+@test "every operand refuses a URL, unless it accepts one or is known to be no path" {
+	local checked=0
+
+	while read -ra words; do
+		read -ra operands < <("${words[@]}" --help | sed -n '1s/.*\[OPTION\]//p' | tr -d '[].')
+		for i in "${!operands[@]}"; do
+			case ${words[0]}:${operands[i]} in
+			sc-node:* | *URL | *ARCHIVE* | *:NAME | *:QUERY | *:PREFIX | *:OFFSET | *:GROUP | sc-streams:PATH) continue ;;
+			esac
+			refuses_url "${words[@]}" "${operands[@]:0:i}" s3://bucket/t "${operands[@]:i+1}"
+			checked=$((checked + 1))
+		done
+	done < <(commands)
+	[[ $checked -ge 23 ]]
+}
+
+@test "backup refuses a URL, and its advice copies the rows there" {
+	sc-log append -q --create t <<<1
+	mkdir remote
+	refuses_url sc-log backup t "file://$PWD/remote"
+	has err 'sc-seal LOG --archive URL --ship'
+	sc-seal t --archive "file://$PWD/remote" --ship
+	[[ $(sc-catchup remote/t) == '[1,1]' ]]
+}
+
+@test "backup warns of a destination that looks like another host" {
+	sc-log append -q --create t <<<1
+	for dest in user@host:dir host:/dir s3:/bucket/t; do
+		run -0 sc-log backup t "$dest"
+		[[ $output == *"warning: '$dest' is a directory on this machine"* ]]
+		sc-log verify "$dest"
 	done
-	[[ $checked -ge 40 ]]
+	run -0 sc-log backup -q t user@host:quiet
+	[[ -z $output ]]
+	for dest in ./user@host:local t@2026-01-01T09:30 BTC:USD btcusdt@trade; do
+		run -0 sc-log backup t "$dest"
+		[[ -z $output ]]
+	done
+}
+
+@test "a directory that is spelled like a URL does not hide what is at the URL" {
+	local url=file://$PWD/remote
+
+	read_all() {
+		sc-log verify "$url/t"
+		sc-log info --json "$url/t" | jq .rows
+		sc-log info --json "$url" | jq .rows
+		sc-catchup "$url/t"
+		sc-catchup t --archive "$url/t"
+		sc-log read t --archive "$url/t"
+		sc-log restore "$1/t" --copy --archive "$url" >/dev/null
+		sc-log read "$1/t"
+	}
+
+	mkdir remote
+	seq 2 | sc-log append -q --create t
+	sc-seal t --force --archive "$url"
+	sc-log trim t --before 2
+	read_all first >before
+	sc-log append -q --create "./$url/t" <<<7
+	read_all second >after
+	same before after
+	[[ $(sc-log read "./$url/t") == '[1,7]' ]]
+	rm -r remote
+	run -66 sc-log verify "$url/t"
+	run -66 sc-log info "$url"
 }
 
 @test "log and directory arguments refuse a URL" {

@@ -291,3 +291,9 @@ piped() {
 	run -0 sc-sql rows - <<<'SELECT count(*) n FROM log'
 	[[ $output == '{"n":3}' ]]
 }
+
+@test "a URL is not read from a local file that is spelled like it" {
+	install -D rows "./file://$PWD/absent"
+	run -66 sc-sql "file://$PWD/absent" 'SELECT side FROM log'
+	sc-sql "./file://$PWD/absent" 'SELECT side FROM log' | grep sell
+}
