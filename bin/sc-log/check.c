@@ -10,6 +10,7 @@
 #include "archive/compare/losses.h"
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/suspend.h"
 #include "health/health.h"
 #include "log/seal/unsealed.h"
 #include "overview.h"
@@ -74,10 +75,12 @@ static int await_writer(const char *path, unsigned limit_s, struct sc_err *err)
 	if (fd < 0)
 		return 0;
 	sigaction(SIGALRM, &(struct sigaction){ .sa_handler = interrupt }, NULL);
+	sc_suspend_defer();
 	alarm(limit_s);
 	is_stuck = flock(fd, LOCK_SH) < 0 && errno == EINTR;
 	alarm(0);
 	sc_close(&fd);
+	sc_suspend_allow();
 	if (!is_stuck)
 		return 0;
 	sc_err_set(err, SC_E_BUSY, "cannot check", "a writer has held its lock for %us", limit_s);

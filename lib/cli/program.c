@@ -16,6 +16,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/parse.h"
+#include "base/suspend.h"
 #include "base/version.h"
 #include "cli/meter.h"
 #include "cli/opt_internal.h"
@@ -637,6 +638,7 @@ int sc_program_main(const struct sc_program *program, int argc, char **argv)
 	signal(SIGPIPE, SIG_IGN);
 	signal(SIGXFSZ,
 	       SIG_IGN); /* a limit on file sizes is an error with words, EFBIG, like a full disk */
+	sc_suspend_setup();
 	set_buffering();
 	sc_time_zone_setup();
 	/* Also what is wrong with the arguments is told as JSON. */

@@ -15,6 +15,7 @@
 
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/suspend.h"
 #include "kv/heap.h"
 #include "kv/kv_internal.h"
 
@@ -276,7 +277,9 @@ int sc_kv_open(const char *path, const struct sc_kv_options *options, struct sc_
 	kv->integer_keys = options->integer_keys;
 	pthread_mutex_init(&kv->writer_lock, NULL);
 	pthread_mutex_init(&kv->view_lock, NULL);
+	sc_suspend_defer(); /* the first user holds the lock file exclusively */
 	rc = open_shrinking(kv, options, err);
+	sc_suspend_allow();
 	if (rc < 0) {
 		env_free(kv);
 		kv = NULL;
@@ -339,8 +342,11 @@ void sc_kv_reap(struct sc_kv *kv)
 {
 	int dead;
 
-	if (!kv->ops)
-		mdb_reader_check(kv->env, &dead);
+	if (kv->ops)
+		return;
+	sc_suspend_defer();
+	mdb_reader_check(kv->env, &dead);
+	sc_suspend_allow();
 }
 
 int sc_kv_stat(struct sc_kv *kv, struct sc_kv_stat *ret_stat, struct sc_err *err)
@@ -430,7 +436,9 @@ static int begin(struct sc_kv *kv, unsigned flags, struct sc_kv_txn **ret_txn, s
 		return sc_err_nomem(err, "cannot begin a transaction on the index");
 	txn->kv = kv;
 	txn->dbis = kv->dbis;
+	sc_suspend_defer(); /* a reader locks the table of reader slots */
 	rc = flags & MDB_RDONLY ? begin_read(kv, txn) : begin_write(kv, txn);
+	sc_suspend_allow();
 	if (rc) {
 		txn_free(txn);
 		return sc_kv_fail(kv, rc, "cannot begin a transaction on", err);

@@ -14,6 +14,7 @@
 #include <errno.h>
 #include <fcntl.h>
 
+#include "base/suspend.h"
 #include "kv/kv_internal.h"
 
 enum { WRITER_BYTE, COMMIT_BYTE };
@@ -32,6 +33,7 @@ static int lock_byte(MDB_env *env, off_t byte, short type)
 
 void sc_kv_lock_writer(struct sc_kv *kv)
 {
+	sc_suspend_defer();
 	pthread_mutex_lock(&kv->writer_lock);
 	(void)lock_byte(kv->env, WRITER_BYTE, F_WRLCK);
 }
@@ -40,6 +42,7 @@ void sc_kv_unlock_writer(struct sc_kv *kv)
 {
 	(void)lock_byte(kv->env, WRITER_BYTE, F_UNLCK);
 	pthread_mutex_unlock(&kv->writer_lock);
+	sc_suspend_allow();
 }
 
 int sc_kv_commit_locked(struct sc_kv *kv, MDB_txn *txn)
@@ -59,10 +62,13 @@ int sc_kv_lock_view(struct sc_kv *kv)
 {
 	int rc;
 
+	sc_suspend_defer();
 	pthread_mutex_lock(&kv->view_lock);
 	rc = kv->view_readers ? 0 : lock_byte(kv->view, COMMIT_BYTE, F_RDLCK);
 	kv->view_readers += !rc;
 	pthread_mutex_unlock(&kv->view_lock);
+	if (rc)
+		sc_suspend_allow();
 	return rc;
 }
 
@@ -72,4 +78,5 @@ void sc_kv_unlock_view(struct sc_kv *kv)
 	if (--kv->view_readers == 0)
 		(void)lock_byte(kv->view, COMMIT_BYTE, F_UNLCK);
 	pthread_mutex_unlock(&kv->view_lock);
+	sc_suspend_allow();
 }

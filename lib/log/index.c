@@ -14,23 +14,35 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/suspend.h"
 #include "log/log_internal.h"
 #include "log/record.h"
 
 #define NEW_INDEX "index.mdb.new"
 #define REAP_EVERY 64 /* commits; after a reader has died, each adds several pages */
 
-static int lock(const struct sc_log *log, int how, struct sc_err *err)
-{
-	while (flock(log->dir_fd, how) < 0)
-		if (errno != EINTR)
-			return sc_log_sys_err(err, SC_E_IO, "cannot lock", "log", log->path);
-	return 0;
-}
-
-static void unlock(const struct sc_log *log)
+/* Accepts a log that is not locked. */
+static void unlock(struct sc_log *log)
 {
 	flock(log->dir_fd, LOCK_UN);
+	if (log->defers_suspend)
+		sc_suspend_allow();
+	log->defers_suspend = false;
+}
+
+static int lock(struct sc_log *log, int how, struct sc_err *err)
+{
+	int rc = 0;
+
+	if (!log->defers_suspend)
+		sc_suspend_defer();
+	log->defers_suspend = true;
+	while (rc == 0 && flock(log->dir_fd, how) < 0)
+		if (errno != EINTR)
+			rc = sc_log_sys_err(err, SC_E_IO, "cannot lock", "log", log->path);
+	if (rc < 0)
+		unlock(log);
+	return rc;
 }
 
 /* As of the last commit, whatever became of index.state. */

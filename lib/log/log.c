@@ -11,6 +11,7 @@
 #include "base/advice.h"
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/suspend.h"
 #include "log/directory.h"
 #include "log/log_internal.h"
 
@@ -236,6 +237,7 @@ int sc_log_create(const char *path, const struct sc_log_settings *settings, stru
 	}
 	if (rc == 0 && sc_log_mkdir(&log, log.path) < 0 && errno != EEXIST)
 		rc = create_failed(err, log.path);
+	sc_suspend_defer();
 	if (rc == 0)
 		rc = lock_folder(&log, err);
 	if (rc == 0)
@@ -249,6 +251,7 @@ int sc_log_create(const char *path, const struct sc_log_settings *settings, stru
 	if (rc == 0)
 		rc = sync_parent(log.path, err);
 	sc_log_done(&log);
+	sc_suspend_allow();
 	return rc;
 }
 

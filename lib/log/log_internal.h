@@ -158,6 +158,7 @@ struct sc_log {
 	int state_fd;             /* index.state; -1: no index of this boot, and we may not make one */
 	bool state_writable;
 	bool locked;              /* between sc_index_begin and its end: the index stays the one that is open */
+	bool defers_suspend;      /* while it holds the directory's lock, or waits for it */
 	struct sc_state scanned;  /* then this was found in the files */
 	uint64_t active;          /* the active journal at the last sc_index_now; its file may be missing */
 	struct sc_tier_names listed; /* see sc_tier_relist */

@@ -15,6 +15,7 @@
 #include "base/advice.h"
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/suspend.h"
 #include "log/format/meta.h"
 #include "log/log_internal.h"
 
@@ -550,6 +551,7 @@ static int repair_locked(const struct sc_log *log, struct sc_err *err)
 	int fd = open(log->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC), rc;
 	struct pair p;
 
+	sc_suspend_defer();
 	do
 		rc = fd < 0 ? -1 : flock(fd, LOCK_EX);
 	while (rc < 0 && fd >= 0 && errno == EINTR);
@@ -562,6 +564,7 @@ static int repair_locked(const struct sc_log *log, struct sc_err *err)
 		pair_done(&p);
 	}
 	sc_close(&fd);
+	sc_suspend_allow();
 	return rc;
 }
 

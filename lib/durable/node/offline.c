@@ -1,8 +1,9 @@
 /* durable/node/offline.c: see durable/node/offline.h. */
 #include "durable/node/offline.h"
 
-#include <poll.h>
+#include <errno.h>
 #include <sys/param.h>
+#include <time.h>
 
 #include "base/clock.h"
 #include "cluster/lease.h"
@@ -107,6 +108,14 @@ static int read_activity(const struct sc_bucket *b, struct activity *a, struct s
 	return 0;
 }
 
+static void sleep_fully(int64_t ms)
+{
+	struct timespec left = { .tv_sec = ms / 1000, .tv_nsec = ms % 1000 * 1000000 };
+
+	while (nanosleep(&left, &left) < 0 && errno == EINTR)
+		;
+}
+
 /* A node that starts afterwards loses nothing: one writer fences the other. */
 static int check_stopped(const struct sc_bucket *b, struct sc_err *err)
 {
@@ -115,7 +124,7 @@ static int check_stopped(const struct sc_bucket *b, struct sc_err *err)
 
 	if (rc < 0 || !before.ttl_ms)
 		return rc;
-	poll(NULL, 0, (int)before.ttl_ms);
+	sleep_fully(before.ttl_ms);
 	rc = read_activity(b, &after, err);
 	if (rc < 0 || after.writes == before.writes)
 		return rc;
