@@ -13,12 +13,15 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/file.h"
+#include "base/suspend.h"
 #include "kv/heap.h"
 #include "kv/kv_internal.h"
 
 #define SIZE_STANDARD (16ull << 30)
 #define READERS_STANDARD 1024
+#define REOPEN_PAUSE_MAX_US 4000000
 #define FETCH_LEAST_PAGES 4 /* fewer are not worth the call */
 
 /*
@@ -146,6 +149,27 @@ static int find_tables(struct sc_kv *kv, const struct sc_kv_options *options)
 	return !rc && kv->view ? open_view_tables(kv) : rc;
 }
 
+/*
+ * LMDB 0.9.31 destroys the lock file's mutexes when its last user closes it. Processes that are
+ * waiting to open it then get EINVAL from every transaction. Only a sole user initializes the
+ * mutexes again, so they all close the file, and return at different times.
+ */
+static int map_tables(struct sc_kv *kv, const struct sc_kv_options *options)
+{
+	for (uint64_t pause_us = 1000;; pause_us *= 2) {
+		int rc = map_file(kv, options, 0, &kv->env);
+
+		if (rc)
+			return rc;
+		sc_kv_lengthen(kv->env, kv->path);
+		rc = find_tables(kv, options);
+		if (rc != EINVAL || pause_us > REOPEN_PAUSE_MAX_US)
+			return rc;
+		unmap_file(kv);
+		usleep((useconds_t)(pause_us + sc_random_below(pause_us)));
+	}
+}
+
 static int open_env(struct sc_kv *kv, const struct sc_kv_options *options, struct sc_err *err)
 {
 	static const char tried[] = "cannot open";
@@ -163,11 +187,7 @@ static int open_env(struct sc_kv *kv, const struct sc_kv_options *options, struc
 	if (!rc)
 		rc = sc_kv_prepare_lock_file(kv->path, options->readers_max);
 	if (!rc)
-		rc = map_file(kv, options, 0, &kv->env);
-	if (!rc) {
-		sc_kv_lengthen(kv->env, kv->path);
-		rc = find_tables(kv, options);
-	}
+		rc = map_tables(kv, options);
 	if (!rc)
 		rc = mdb_env_get_fd(kv->env, &fd);
 	if (!rc && fstat(fd, &st) < 0)
@@ -257,7 +277,9 @@ int sc_kv_open(const char *path, const struct sc_kv_options *options, struct sc_
 	kv->integer_keys = options->integer_keys;
 	pthread_mutex_init(&kv->writer_lock, NULL);
 	pthread_mutex_init(&kv->view_lock, NULL);
+	sc_suspend_defer(); /* the first user holds the lock file exclusively */
 	rc = open_shrinking(kv, options, err);
+	sc_suspend_allow();
 	if (rc < 0) {
 		env_free(kv);
 		kv = NULL;
@@ -285,11 +307,17 @@ void sc_kv_close(struct sc_kv *kv)
 	pthread_mutex_lock(&registry_lock);
 	if (--kv->users == 0) {
 		struct sc_kv **at = &registry;
+		/*
+		 * Earlier releases do not retry as map_tables does, so keep the mutexes intact. If
+		 * the file was replaced, the lock file at its path is another environment's.
+		 */
+		int pin = registry_find(kv->path) == kv ? sc_kv_pin_lock_file(kv->path) : -1;
 
 		while (*at != kv)
 			at = &(*at)->next;
 		*at = kv->next;
 		env_free(kv);
+		sc_close(&pin);
 	}
 	pthread_mutex_unlock(&registry_lock);
 }
@@ -314,8 +342,11 @@ void sc_kv_reap(struct sc_kv *kv)
 {
 	int dead;
 
-	if (!kv->ops)
-		mdb_reader_check(kv->env, &dead);
+	if (kv->ops)
+		return;
+	sc_suspend_defer();
+	mdb_reader_check(kv->env, &dead);
+	sc_suspend_allow();
 }
 
 int sc_kv_stat(struct sc_kv *kv, struct sc_kv_stat *ret_stat, struct sc_err *err)
@@ -405,7 +436,9 @@ static int begin(struct sc_kv *kv, unsigned flags, struct sc_kv_txn **ret_txn, s
 		return sc_err_nomem(err, "cannot begin a transaction on the index");
 	txn->kv = kv;
 	txn->dbis = kv->dbis;
+	sc_suspend_defer(); /* a reader locks the table of reader slots */
 	rc = flags & MDB_RDONLY ? begin_read(kv, txn) : begin_write(kv, txn);
+	sc_suspend_allow();
 	if (rc) {
 		txn_free(txn);
 		return sc_kv_fail(kv, rc, "cannot begin a transaction on", err);
