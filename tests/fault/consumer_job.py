@@ -107,7 +107,8 @@ class Job:
 
     def consumer_command(self):
         if self.case.sink == "sc-pub":
-            return ["sc-pub", "-q", "--producer", "job", self.servers["copy"].url("copy")]
+            quiet = [] if self.case.fault == "full" else ["-q"]  # only a warning shows that it is retrying
+            return ["sc-pub", *quiet, "--producer", "job", self.servers["copy"].url("copy")]
         return {"pipe": ["sh", "script", 'echo "$line" >>out'],
                 "ack-fd": ["sh", "script", 'echo "$line" >>out; line=${line#?}; echo "${line%%,*}"'],
                 "append": ["sc-log", "append", "-q", "--sparse", "--source", "job", self.copy]}.get(self.case.sink)
