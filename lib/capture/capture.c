@@ -10,6 +10,8 @@
 #include "base/file.h"
 #include "capture/capture_internal.h"
 #include "cli/notify.h"
+#include "cli/stop.h"
+#include "cli/watchdog.h"
 #include "pipe/output.h"
 
 #define RECEIPTS_MS 5000 /* that an ending capture waits to send --reply-stored */
@@ -234,6 +236,9 @@ static void on_log_ready(void *arg)
 		sc_pipe_give_up(&c->pipe, &err);
 	else
 		sc_notify_ready();
+	/* From now on, a stop waits for every message that was received. */
+	sc_watchdog_limit_each();
+	c->pipe.drain_ms = INT_MAX;
 	sc_client_reconnect(c->pipe.client);
 }
 
@@ -301,13 +306,15 @@ static int set_up(struct sc_capture *c, struct sc_err *err)
 	return rc < 0 ? rc : open_output(c, err); /* last, so that a usage error creates no log */
 }
 
-/* Stores every line that is left. That may take long, so a further signal ends the process. */
+/* Stores every line that is left. That may take long, so a second signal ends the process. */
 static int finish_log(struct sc_capture *c, struct sc_err *err)
 {
 	struct sc_intake_result stored;
 	sigset_t signals;
 	int rc;
 
+	if (!c->pipe.signo) /* the first may yet come, or be pending since a jq program ran */
+		(void)sc_stop_begin(0, SC_STOP_RESTART, NULL);
 	sigemptyset(&signals);
 	sigaddset(&signals, SIGINT);
 	sigaddset(&signals, SIGTERM);
@@ -351,7 +358,7 @@ static int run(struct sc_capture *c, struct sc_err *err)
 	r->unchecked = sc_feed_rules_unchecked(c);
 	if (!sc_capture_count_reached(c))
 		r->unprocessed += sc_client_undelivered(c->pipe.client);
-	r->signo = c->pipe.signo;
+	r->signo = c->pipe.signo ? c->pipe.signo : sc_stop_signal();
 	if (appended > 0 || (appended == SC_E_TIMEOUT && c->awaits_log && r->signo))
 		return 0;
 	if (appended < 0)

@@ -218,8 +218,15 @@ static void on_finished(void *arg, const struct sc_err *err)
 {
 	struct sc_feed_connection *c = arg;
 
-	if (sc_feed_is_active(c))
-		sc_pipe_finished(c->pipe, err->code && c->command.end.code ? &c->command.end : err);
+	if (!sc_feed_is_active(c))
+		return;
+	sc_pipe_finished(c->pipe, err->code && c->command.end.code ? &c->command.end : err);
+	if (!c->capture->writer)
+		return;
+	/* Only the writer has work left. After a signal, it is awaited outside the loop. */
+	c->pipe->drain_ms = 0;
+	if (c->pipe->signo)
+		sc_loop_stop(c->pipe->loop);
 }
 
 static void on_warning(void *arg, const char *text)

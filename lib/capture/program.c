@@ -1,6 +1,8 @@
 /* capture/program.c: see capture/program.h. */
 #include "capture/program.h"
 
+#include <errno.h>
+
 #include "base/jsonw.h"
 #include "cli/say.h"
 #include "json/jq/condition.h"
@@ -31,6 +33,21 @@ void sc_feed_program_done(struct sc_feed_program *p)
 	sc_bytes_done(&p->input);
 }
 
+static int run(struct sc_feed_program *p, struct sc_span input, sc_jq_emit emit, void *arg,
+	       struct sc_err *err)
+{
+	int rc;
+
+	if (p->interruption.code) {
+		*err = p->interruption;
+		return err->code;
+	}
+	rc = sc_jq_map(p->jq, input, emit, arg, err);
+	if (rc < 0 && err->errnum == ECANCELED)
+		p->interruption = *err;
+	return rc;
+}
+
 int sc_feed_program_run(struct sc_feed_program *p, struct sc_span message, sc_jq_emit emit,
 			void *arg, struct sc_err *err)
 {
@@ -39,7 +56,7 @@ int sc_feed_program_run(struct sc_feed_program *p, struct sc_span message, sc_jq
 	int rc = p->text || p->cursor ? sc_json_scan(message, &value, err) : 0;
 
 	if (rc == 0 && !p->cursor)
-		return sc_jq_map(p->jq, message, emit, arg, err);
+		return run(p, message, emit, arg, err);
 	if (rc < 0 && !(p->text && sc_utf8_valid(message)))
 		return rc;
 	sc_bytes_clear(&p->input);
@@ -54,5 +71,5 @@ int sc_feed_program_run(struct sc_feed_program *p, struct sc_span message, sc_jq
 		sc_jsonw_utf8(&w, NULL, message);
 	if (sc_jsonw_finish(&w) < 0)
 		return sc_err_nomem(err, "cannot run jq program");
-	return sc_jq_map(p->jq, sc_bytes_span(&p->input), emit, arg, err);
+	return run(p, sc_bytes_span(&p->input), emit, arg, err);
 }

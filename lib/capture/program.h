@@ -12,6 +12,7 @@ struct sc_feed_program {
 	struct sc_jq *jq;
 	const struct sc_bytes *cursor; /* NULL unless the program uses $cursor */
 	bool text;
+	struct sc_err interruption; /* by a signal; later runs fail at once, or each would delay the stop */
 	struct sc_bytes input;
 };
 
@@ -20,6 +21,7 @@ struct sc_feed_program {
 int sc_feed_program_init(struct sc_feed_program *p, const char *source,
 			 const struct sc_bytes *cursor, bool text, struct sc_err *err);
 void sc_feed_program_done(struct sc_feed_program *p);
+/* ERR must not be NULL. */
 int sc_feed_program_run(struct sc_feed_program *p, struct sc_span message, sc_jq_emit emit,
 			void *arg, struct sc_err *err);
 

@@ -20,7 +20,7 @@ enum {
 	SC_STOP_HUP_WAKES = 2, /* SIGHUP only ends sc_stop_wait */
 };
 
-/* Call once. Returns a descriptor that becomes readable at the first signal. */
+/* Call once. Returns a descriptor that becomes readable at the first signal. GRACE_MS 0: no limit. */
 int sc_stop_begin(int grace_ms, unsigned flags, struct sc_err *err);
 int sc_stop_signal(void); /* the first signal, or 0 */
 /* Whether there was one, in the form of the libraries' `stop` callbacks. */

@@ -22,6 +22,8 @@ static _Thread_local volatile struct {
 	sig_atomic_t signo;    /* the first signal */
 	sig_atomic_t received; /* the loop has read it */
 	sig_atomic_t borrowed; /* dequeued here, so that a second one can be told from it */
+	sig_atomic_t limits_each;
+	sig_atomic_t ticks; /* of this computation, since the signal */
 	int64_t signal_us;
 	void (*cancel)(void *arg);
 	void *arg;
@@ -45,6 +47,8 @@ static void start_countdown(int signo)
 
 static bool overdue(int64_t limit_us)
 {
+	if (dog.limits_each)
+		return (int64_t)dog.ticks * (TICK_NS / 1000) >= limit_us;
 	return dog.signo && sc_mono_us() - dog.signal_us >= limit_us;
 }
 
@@ -63,13 +67,12 @@ static void poll_signals(void)
 	sigemptyset(&stops);
 	sigaddset(&stops, SIGINT);
 	sigaddset(&stops, SIGTERM);
-	signo = sigtimedwait(&stops, NULL, &(struct timespec){ 0 });
-	if (signo <= 0)
-		return;
-	if (dog.received || dog.borrowed)
-		exit_now();
-	dog.borrowed = signo;
-	start_countdown(signo);
+	while ((signo = sigtimedwait(&stops, NULL, &(struct timespec){ 0 })) > 0) {
+		if (dog.received || dog.borrowed)
+			exit_now();
+		dog.borrowed = signo;
+		start_countdown(signo);
+	}
 }
 
 static void on_tick(int signo)
@@ -81,6 +84,8 @@ static void on_tick(int signo)
 	if (!dog.inside)
 		return;
 	poll_signals();
+	if (dog.signo)
+		dog.ticks++;
 	if (dog.cancelled && overdue(EXIT_US))
 		exit_now();
 	if (overdue(CANCEL_US)) {
@@ -104,7 +109,7 @@ void sc_watchdog_enable(void)
 	    timer_create(CLOCK_THREAD_CPUTIME_ID, &event, &timer) < 0)
 		return;
 	dog.timer = timer;
-	dog.armed = dog.signo = dog.received = 0;
+	dog.armed = dog.signo = dog.received = dog.limits_each = 0;
 	dog.enabled = true;
 }
 
@@ -113,6 +118,11 @@ void sc_watchdog_disable(void)
 	if (dog.enabled)
 		timer_delete(dog.timer);
 	dog.enabled = false;
+}
+
+void sc_watchdog_limit_each(void)
+{
+	dog.limits_each = true;
 }
 
 void sc_watchdog_note(int signo)
@@ -128,6 +138,7 @@ int sc_watchdog_signal(void)
 
 bool sc_watchdog_enter(void (*cancel)(void *arg), void *arg)
 {
+	dog.ticks = 0;
 	dog.cancelled = dog.enabled && overdue(CANCEL_US);
 	if (!dog.enabled || dog.cancelled)
 		return !dog.cancelled;
@@ -142,8 +153,9 @@ bool sc_watchdog_enter(void (*cancel)(void *arg), void *arg)
 bool sc_watchdog_leave(void)
 {
 	dog.inside = false;
+	/* It stays pending for the loop. Sent to the process, it would merge with a second one. */
 	if (dog.borrowed)
-		kill(getpid(), dog.borrowed); /* blocked: it stays pending for the loop */
+		(void)raise(dog.borrowed);
 	dog.borrowed = 0;
 	return !dog.cancelled;
 }

@@ -18,6 +18,9 @@
 
 void sc_watchdog_enable(void);
 void sc_watchdog_disable(void);
+/* Once enabled: both limits apply to each computation's own CPU time after the signal, so that a
+ * backlog is finished however busy the machine is. */
+void sc_watchdog_limit_each(void);
 /* The loop has read SIGINT or SIGTERM. */
 void sc_watchdog_note(int signo);
 /* The first signal since sc_watchdog_enable, or 0. */

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Signals end a program while its jq program runs.
-# shellcheck disable=SC2154 # common.bash sets ended, pid and url
+# shellcheck disable=SC2154,SC2016 # common.bash sets ended, pid and url; jq and sh expand the others
 
 load ../lib/common
 
@@ -69,4 +69,66 @@ capture() {
 	wait_for lines feed.out 1
 	run -0 prlimit --sigpending=0 sc-capture "ws://127.0.0.1:$(head -n 1 feed.out)/" --count 1 --map '. + 1'
 	[[ $output == 2 ]]
+}
+
+# About 0.1 s for each message.
+SLOW='. as $n | now as $start | until(now > $start + 0.1; .) | $n'
+
+# record COUNT OPTION...: the messages arrive together.
+record() {
+	rm -rf t
+	unset ticks_at_connect
+	start client sc-capture -v --log t --source-cmd "seq $1; sleep 600" "${@:2}"
+	wait_for spinning "$pid"
+}
+
+@test "with --log, a stop waits for slow programs" {
+	start client sc-capture -q --log t --source-cmd 'seq 5; kill $PPID; sleep 600' --map "$SLOW" --resume "$SLOW" --sequence "$SLOW"
+	await client
+	[[ $ended -eq 143 && ! -s client.err ]]
+	prints <(seq 5) sc-log read t --payload
+	sc-log check --levels t
+}
+
+@test "with --log, a stop reads the backlog in the socket" {
+	printf '[%d,"%060000d"]\n' {1..25}{,} >messages
+	start feed "$SC_TESTS/cli/peer.py" run 'until [ -s pid ]; do sleep 0.02; done; kill $(cat pid)' file messages
+	wait_for lines feed.out 1
+	start client sc-capture -v "ws://127.0.0.1:$(head -n 1 feed.out)/" --log t --map ".[0] | $SLOW"
+	wait_for has client.err 'connected to'
+	echo "$pid" >pid
+	await client
+	[[ $ended -eq 143 ]]
+	prints <(seq 25) sc-log read t --payload
+	sc-log check --levels t
+}
+
+@test "with --log, an endless program is interrupted, and the loss is reported" {
+	for option in --map --resume; do
+		record 20 "$option" 'def f: f; f'
+		stop client
+		[[ $ended -eq 143 ]]
+		has client.err '20 more messages were not processed'
+		run -2 sc-log check --levels t
+	done
+}
+
+@test "with --log, an endless rule is interrupted once, and costs no row" {
+	for option in --sequence --exit-on; do
+		record 500 --map 'tostring | explode | implode | tonumber' "$option" 'def f: f; f'
+		stop client
+		[[ $ended -eq 143 ]]
+		has client.err 'interrupted by a signal'
+		prints <(seq 500) sc-log read t --payload
+	done
+}
+
+@test "with --log, a second signal ends a backlog of short runs" {
+	record 100000 --map '[range(20000)] | length'
+	kill "$pid"
+	unset ticks_at_connect
+	wait_for spinning "$pid"
+	stop client
+	[[ $ended -eq 143 ]]
+	has client.err 'buffered messages were not printed'
 }

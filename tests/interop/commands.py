@@ -295,7 +295,7 @@ def equal_changes():
 
 
 def mqtt_stops():
-    """In a persistent session, a stop silently loses only the message that mosquitto_sub has acknowledged but not printed."""
+    """In a persistent session, a stop loses only the message that mosquitto_sub has acknowledged but not printed."""
     source, stops = MqttHex(), 6
     source.session = "-q 1 -c -i recorder"
     with Scenario(source).running() as scenario:
@@ -303,16 +303,13 @@ def mqtt_stops():
         for _ in range(stops):
             scenario.publish(300, is_required=False, suffix=b" " + b"x" * 2000)
             offset = str(len(scenario.stored()) + 1)
-            with open("stops.err", "a") as errors:
-                scenario.start_capture(errors)
+            scenario.start_capture()
             run("sc-log", "read", "t", "--from", offset, "--follow", "--count", "1").check_returncode()
             scenario.end_capture(signal.SIGTERM)
         scenario.start_capture()
         scenario.publish_live()
         assert set(scenario.stored_payloads()) <= set(scenario.payloads.values())
-        # On a busy machine, --map cannot finish the burst within the time limit of a stop.
-        reported = sum(map(int, re.findall(r"(\d+) more messages were not processed", Path("stops.err").read_text())))
-        assert len(scenario.missing()) <= stops + reported, scenario.missing()
+        assert len(scenario.missing()) <= stops, scenario.missing()
         assert not Path("t/refused.jsonl").exists()
 
 

@@ -101,7 +101,7 @@ postgresql_scenario() {
 	guide_scenario MQTT MqttHex
 }
 
-@test "MQTT: a stop during a burst garbles nothing, and loses at most one message silently" {
+@test "MQTT: a stop during a burst garbles nothing, and loses at most one message" {
 	use_mosquitto
 	guide_scenario MQTT mqtt_stops
 }

@@ -14,7 +14,7 @@ import time
 from collections.abc import Callable, Iterator
 from datetime import datetime
 from pathlib import Path
-from typing import IO, Any
+from typing import Any
 
 INTEROP = Path(os.environ["SC_INTEROP"])
 FEEDS = Path(__file__).resolve().parents[2] / "examples/feeds"
@@ -196,9 +196,9 @@ class Scenario:
                     os.kill(pid, signal.SIGKILL)
             self.source.stop()
 
-    def start_capture(self, stderr: IO[str] | None = None) -> None:
+    def start_capture(self) -> None:
         command = ["sc-capture", *self.source.capture(), *self.options, "--retry-wait", "50ms", "--log", "t"]
-        self.capture = subprocess.Popen(command, env=os.environ | {"SCENARIO_ROLE": "capture"}, stderr=stderr)
+        self.capture = subprocess.Popen(command, env=os.environ | {"SCENARIO_ROLE": "capture"})
 
     def end_capture(self, how: signal.Signals) -> None:
         assert self.capture.pid in capture_processes()
