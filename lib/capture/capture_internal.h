@@ -93,6 +93,8 @@ struct sc_feed_stream {
 	bool bad;                /* the rest of it is unusable */
 	struct sc_err no_feed;   /* why it is no feed at all; code 0: it may be one */
 	struct sc_span held;     /* its first line, in `jsonl`, while that may be a whole document */
+	bool may_join_lines;     /* the capture has set PYTHONUNBUFFERED for its command */
+	struct sc_span joined;   /* the remaining messages of such a line, in `jsonl` */
 	struct sc_bytes document; /* all of it, while it may be one value on several lines */
 	bool may_be_document, has_length;
 	struct sc_timer *hold_timer;

@@ -125,8 +125,10 @@ static int start_command(struct sc_feed_connection *c, const char *command, stru
 		env[1] = strchr(env[0], '\0') + 1;
 		env[2] = strchr(env[1], '\0') + 1;
 		/* Python holds back 8 KiB of output to a pipe, and stdbuf does not change that. */
-		if (c->o->source_command && !getenv("PYTHONUNBUFFERED"))
+		if (c->o->source_command && !getenv("PYTHONUNBUFFERED")) {
 			env[3] = "PYTHONUNBUFFERED=1";
+			c->stream.may_join_lines = true;
+		}
 		if (c->o->source_command)
 			rc = sc_feed_command_start(c, options, err);
 		else

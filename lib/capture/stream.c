@@ -41,6 +41,7 @@ void sc_feed_stream_opened(struct sc_feed_connection *c, const struct sc_client_
 	s->may_be_document = opened->format == SC_CLIENT_JSONL && !c->o->source_command;
 	s->has_length = s->may_be_document && sc_httphead_find(&head, "Content-Length", 0, &length);
 	s->events = 0;
+	s->joined.len = 0;
 	s->bad = false;
 	s->unproven = opened->format == SC_CLIENT_UNDECLARED;
 	sc_err_clear(&s->no_feed);
@@ -239,6 +240,44 @@ struct sc_span sc_feed_stream_end_document(struct sc_feed_connection *c)
 	return text;
 }
 
+/* The length of the object or array at the very start of TEXT, or 0. */
+static size_t container_len(struct sc_span text)
+{
+	struct sc_json value;
+	struct sc_err why;
+
+	if (text.data[0] != '{' && text.data[0] != '[')
+		return 0;
+	if (sc_json_scan(text, &value, &why) == 0)
+		return text.len;
+	text.len = MIN(why.first, text.len); /* the position of the syntax error */
+	return sc_json_scan(text, &value, NULL) == 0 ? value.text.len : 0;
+}
+
+/* Unbuffered, Python writes a line and its newline separately, so two writers can give "AB\n\n". */
+static bool has_joined_messages(struct sc_span line)
+{
+	size_t count = 0;
+
+	for (; line.len; count++) {
+		const size_t len = container_len(line);
+
+		if (!len)
+			return false;
+		line = sc_span_skip(line, len);
+	}
+	return count > 1;
+}
+
+static int read_joined(struct sc_feed_connection *c, struct sc_span *ret_message, struct sc_err *err)
+{
+	struct sc_span *rest = &c->stream.joined;
+	const struct sc_span first = sc_span(rest->data, container_len(*rest));
+
+	*rest = sc_span_skip(*rest, first.len);
+	return sc_feed_stream_accept(c, first, ret_message, err);
+}
+
 static int read_line(struct sc_feed_connection *c, struct sc_span *input,
 		     struct sc_span *ret_message, struct sc_err *err)
 {
@@ -253,6 +292,10 @@ static int read_line(struct sc_feed_connection *c, struct sc_span *input,
 	}
 	if (rc > 0 && s->may_be_document && !s->events && begins_document(line))
 		return hold_document(c, line, err);
+	if (rc > 0 && s->may_join_lines && has_joined_messages(line)) {
+		s->joined = line;
+		return read_joined(c, ret_message, err);
+	}
 	return rc <= 0 ? rc : take_line(c, line, ret_message, err);
 }
 
@@ -263,6 +306,8 @@ int sc_feed_stream_read(struct sc_feed_connection *c, struct sc_span *input,
 	size_t used = 0;
 	int rc;
 
+	if (c->stream.joined.len)
+		return read_joined(c, ret_message, err);
 	if (c->stream.document.len)
 		return extend_document(c, input, err);
 	if (c->stream.held.len)

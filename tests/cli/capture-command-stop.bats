@@ -94,8 +94,29 @@ groups_end() {
 	PYTHONUNBUFFERED='' prints <(echo '[]') sc-capture --source-cmd 'echo "[$PYTHONUNBUFFERED]"' --count 1
 }
 
+@test "each line of two Python writers is one message; plain text needs an empty PYTHONUNBUFFERED" {
+	echo 'import sys; [print(sys.argv[1] % n, flush=True) for n in range(5000)]' >feed.py
+	set -- sc-capture --exit-on-close 1000 --source-cmd 'python3 feed.py "$A" & python3 feed.py "$B"; wait'
+	A='{"a":%d}' B='[%d]' "$@" >rows
+	same <(printf '{"a":%d}\n[%d]\n' {0..4999}{,} | sort) <(sort rows)
+	A=a%d B=b%d PYTHONUNBUFFERED='' "$@" >rows
+	same <(printf '{"$text":"%s"}\n' {a,b}{0..4999} | sort) <(sort rows)
+}
+
+@test "a line is divided only if it is all objects and arrays, and sc has set Python's variable" {
+	set -- sc-capture -q --exit-on-close 1000 --source-cmd 'cat input'
+	printf '%s\n' '{"a": "}{"}' '[0.10]' '{}' >messages
+	tr -d '\n' <messages >input
+	prints messages "$@"
+	prints <(head -n 2 messages) "$@" --count 2
+	prints <(printf '%s\n' 1 1 0) "$@" --envelope --map '.data | length'
+	PYTHONUNBUFFERED='' prints <(jq -Rc '{"$text": .}' input) "$@"
+	printf '%s\n' '[1][2] done' '[1] [2]' '{}{' '{}1' '"a""b"' >input
+	prints <(jq -Rc '{"$text": .}' input) "$@"
+}
+
 @test "lines that are nearly JSON give one warning, whose advice works" {
-	for command in 'jq -n "{a:[1,2]}"' 'printf "{\"iv\":%s}\n" 1 NaN NaN' 'echo "{}{}"'; do
+	for command in 'jq -n "{a:[1,2]}"' 'printf "{\"iv\":%s}\n" 1 NaN NaN' 'echo "{} {}"'; do
 		run -0 sc-capture --exit-on-close 1000 --log t --source-cmd "$command"
 		[[ ${#lines[@]} -eq 1 && $output == *'wrapped as text: '*'`jq -c .`'* ]]
 		run -0 sc-capture --exit-on-close 1000 --source-cmd "$command | jq -c ."
