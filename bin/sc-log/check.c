@@ -15,6 +15,7 @@
 #include "overview.h"
 #include "sc-log.h"
 
+#define EMPTY_POLLS "no run of the source has given a row since then"
 #define LEVELS_WAIT_S 20
 #define PLAIN_WAIT_S \
 	240 /* outlasts the rebuild of a large index, and ends before the next cron job */
@@ -178,6 +179,8 @@ static void describe(const struct check_opts *o, const struct sc_health *h,
 		sc_bytes_putf(out, "no rows since its creation %s ago", SC_DURATION(h->age_ms));
 	if (h->problems[SC_PROBLEM_SILENT])
 		sc_bytes_putf(out, " (limit %s)", SC_DURATION(o->max_age_ms));
+	if (h->has_empty_polls)
+		sc_bytes_puts(out, "; " EMPTY_POLLS);
 	if (h->archive.has_archive || h->problems[SC_PROBLEM_ARCHIVE] || o->max_unarchived_ms >= 0)
 		describe_archive(o, h, losses, out);
 }
@@ -289,6 +292,8 @@ static void show_figures(const struct result *r)
 			      h->retired ? "; retired" : "");
 	else
 		display_field("last row", "none since its creation %s ago", SC_DURATION(h->age_ms));
+	if (h->has_empty_polls)
+		display_field("capture", EMPTY_POLLS);
 	display_field("backup", "%s", verdict_backup(&r->verdict, backup));
 	if (has_losses(&r->losses))
 		display_field("losses", "listed by sc-log info");

@@ -1,7 +1,10 @@
 /* capture/bridge.c: see capture/bridge.h. */
 #include "capture/bridge.h"
 
+#include <strings.h>
+
 #include "capture/ledger.h"
+#include "json/scan.h"
 
 void sc_bridge_opened(struct sc_bridge *b, enum sc_bridge_request request)
 {
@@ -15,16 +18,56 @@ void sc_bridge_sent_cursor(struct sc_bridge *b)
 		b->now.request = SC_BRIDGE_ASKED;
 }
 
-static bool is_empty_poll(struct sc_span message)
+/* Whether it holds nothing but null, false, 0 and empty strings. */
+static bool is_blank(const struct sc_json *value)
 {
-	return !message.len || sc_span_is(message, "{}") || sc_span_is(message, "null") ||
-	       memmem(message.data, message.len, "[]", 2);
+	struct sc_json_walk walk;
+	struct sc_json member;
+	struct sc_span key;
+
+	if (value->kind != SC_JSON_OBJECT && value->kind != SC_JSON_ARRAY)
+		return value->kind == SC_JSON_NULL || value->kind == SC_JSON_FALSE ||
+		       sc_span_is(value->text, "0") || sc_span_is(value->text, "\"\"");
+	sc_json_walk_init(&walk, value);
+	while (sc_json_walk_next(&walk, &key, &member))
+		if (!is_blank(&member))
+			return false;
+	return true;
 }
 
-void sc_bridge_message(struct sc_bridge *b, struct sc_span message)
+static bool shows_error(const struct sc_json *message)
 {
-	if (b->now.request != SC_BRIDGE_NOT_ASKED && !b->now.has_cursor && !b->now.has_content)
-		b->now.has_content = !is_empty_poll(message);
+	static const char *const details[] = { "error", "errors" };
+	static const char *const kinds[] = { "type", "event", "status" };
+	struct sc_json detail;
+	char kind[16];
+
+	for (size_t i = 0; i < SC_COUNT(details); i++)
+		if (sc_json_get(message, details[i], &detail) && !is_blank(&detail))
+			return true;
+	for (size_t i = 0; i < SC_COUNT(kinds); i++)
+		if (sc_json_get_text(message, kinds[i], kind, sizeof(kind)) &&
+		    strcasecmp(kind, "error") == 0)
+			return true;
+	return false;
+}
+
+void sc_bridge_message(struct sc_bridge *b, struct sc_span message, bool is_envelope)
+{
+	struct sc_bridge_connection *now = &b->now;
+	struct sc_json value, data;
+	bool is_empty_poll;
+
+	if (now->request == SC_BRIDGE_NOT_ASKED || now->has_cursor || !message.len)
+		return;
+	is_empty_poll = memmem(message.data, message.len, "[]", 2) != NULL;
+	if (sc_json_scan(message, &value, NULL) == 0) {
+		if (is_envelope && !shows_error(&value) && sc_json_get(&value, "data", &data))
+			value = data;
+		now->has_error |= shows_error(&value);
+		is_empty_poll |= is_blank(&value);
+	}
+	now->has_content |= now->has_error || !is_empty_poll;
 }
 
 static bool parse_integer(struct sc_span text, int64_t *ret_number)
@@ -84,8 +127,12 @@ void sc_bridge_gap(struct sc_bridge *b)
 
 void sc_bridge_ended(struct sc_bridge *b, bool was_brief)
 {
-	b->is_stuck = was_brief && b->now.has_content && !b->now.has_cursor && !b->now.has_evidence;
-	if (b->is_stuck)
+	/* This guess makes the period missed. Health needs more: "nothing new" has many spellings. */
+	const bool may_be_refused = was_brief && b->now.has_content && !b->now.has_cursor &&
+				    !b->now.has_evidence;
+
+	b->is_stuck = may_be_refused && b->now.has_error;
+	if (may_be_refused)
 		b->now.request = SC_BRIDGE_NOT_ASKED;
 }
 

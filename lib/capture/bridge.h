@@ -27,7 +27,7 @@ struct sc_bridge {
 	bool marked_stuck;
 	struct sc_bridge_connection {
 		enum sc_bridge_request request;
-		bool has_content, has_cursor, has_new_cursor, has_id;
+		bool has_content, has_error, has_cursor, has_new_cursor, has_id;
 		bool has_evidence, has_gap;
 		size_t continued_keys;
 		uint64_t outages; /* that were described; only the first precedes it */
@@ -38,7 +38,7 @@ struct sc_bridge {
 /* These are for the connection whose messages are recorded. */
 void sc_bridge_opened(struct sc_bridge *b, enum sc_bridge_request request);
 void sc_bridge_sent_cursor(struct sc_bridge *b); /* in a reply */
-void sc_bridge_message(struct sc_bridge *b, struct sc_span message);
+void sc_bridge_message(struct sc_bridge *b, struct sc_span message, bool is_envelope);
 void sc_bridge_event_id(struct sc_bridge *b, struct sc_span id);
 /* Also for stored rows, before the first connection. Both cursors are JSON. */
 void sc_bridge_new_row(struct sc_bridge *b, struct sc_span former, struct sc_span cursor);

@@ -32,6 +32,7 @@
 
 #define SC_CAPTURE_TEXT_MAX (16u << 20) /* of a message file or a command's output */
 #define SC_STANDBY_BACKDATE_MS 4000     /* at most, of the rows that a switch adds to a log */
+#define SC_PIPEFAIL_ADVICE "if it is a pipeline, bash -o pipefail -c reports a failure of any part"
 #define SC_CAPTURE_DROPPED "dropped the connection to"
 
 /* A message list is a buffer of messages, each followed by a NUL. */

@@ -214,6 +214,8 @@ void sc_feed_command_ended(struct sc_feed_connection *c, struct sc_client_ended 
 	ended->complete = command->has_succeeded;
 	if (command->has_succeeded)
 		sc_client_credit(c->client, SC_OUTCOME_BRIEF);
+	if (command->has_succeeded && !ended->bytes && !strstr(c->o->source_command, "pipefail"))
+		sc_err_next(&command->end, "it printed nothing; " SC_PIPEFAIL_ADVICE);
 	if (command->cannot_run && !c->capture->result.messages) {
 		command->end.code = SC_E_CONFIG;
 		sc_err_next(&command->end, "install the program, or correct its name");

@@ -43,7 +43,8 @@ static void take_events(struct sc_feed_connection *c, const struct sc_client_mes
 {
 	struct sc_span rest = piece->payload, message = { 0 };
 
-	while ((rest.len || c->stream.joined.len) && !c->stream.bad && !sc_capture_count_reached(c->capture)) {
+	while ((rest.len || c->stream.joined.len) && !c->stream.bad &&
+	       !sc_capture_count_reached(c->capture)) {
 		struct sc_err err;
 		int rc;
 

@@ -238,6 +238,8 @@ void sc_feed_listening_ended(struct sc_capture *c, const struct sc_client_ended 
 		snprintf(l->reason, sizeof(l->reason), "%s", own.reason);
 	if (ended->was_open && ended->err->code && !sc_outcome_is_healthy(ended->outcome))
 		l->thrown_out = *ended->err;
+	if (ended->complete)
+		mark_change(c, SC_FEED_POLLED);
 	sc_feed_mark(c, sc_mark_connection(&c->marks, SC_FEED_LOST,
 					   sc_watch_status(c->watch)->deaf_us, own.reason));
 }

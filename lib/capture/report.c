@@ -131,6 +131,9 @@ void sc_feed_report_change(struct sc_feed_report *r, enum sc_feed_change change,
 	case SC_FEED_HEARD:
 		status->deaf_us = 0;
 		return;
+	case SC_FEED_POLLED:
+		status->polled_us = (uint64_t)sc_wall_us();
+		return;
 	case SC_FEED_WORKS:
 		status->waiting_us = r->trouble_us = 0;
 		break;

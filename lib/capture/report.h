@@ -18,6 +18,7 @@ enum sc_feed_change {
 	SC_FEED_OPENED, /* a connection is presumed to work; if it does not, the previous wait resumes */
 	SC_FEED_HEARD,  /* it has ended the outage */
 	SC_FEED_WORKS,  /* it is healthy */
+	SC_FEED_POLLED, /* a response was complete, or a command succeeded */
 	SC_FEED_LOST,   /* an attempt has ended */
 };
 

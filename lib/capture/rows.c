@@ -82,9 +82,8 @@ void sc_feed_rows_explain(void *arg)
 		c->o->events.say(
 			SC_NOTICE, "\"event\":\"no_messages\"",
 			"the command has printed no line; if it buffers its output, use its option "
-			"against that, or stdbuf -oL; its input is empty, so websocat needs -n; "
-			"if it is a pipeline, bash -o pipefail -c reports a "
-			"failure of any part");
+			"against that, or stdbuf -oL; its input is empty, so websocat needs "
+			"-n; " SC_PIPEFAIL_ADVICE);
 	else if (c->active->stream.sse.has_stray_lines)
 		c->o->events.say(
 			SC_NOTICE, "\"event\":\"no_messages\"",
@@ -153,7 +152,8 @@ static int queue_lines(struct sc_capture *c, const struct sc_client_message *mes
 		rc = sc_resume_filter(&c->resume, &c->lines, &c->line_count, err);
 	if (rc < 0)
 		return rc;
-	sc_bridge_message(&c->resume.bridge, message->payload);
+	if (c->resume.moved)
+		sc_bridge_message(&c->resume.bridge, message->payload, c->o->envelope);
 	c->replayed = mapped && !c->line_count;
 	if (mapped)
 		sc_feed_listening_reach(c, c->resume.rows > tracked ? SC_OUTCOME_PROGRESSED

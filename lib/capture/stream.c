@@ -269,7 +269,8 @@ static bool has_joined_messages(struct sc_span line)
 	return count > 1;
 }
 
-static int read_joined(struct sc_feed_connection *c, struct sc_span *ret_message, struct sc_err *err)
+static int read_joined(struct sc_feed_connection *c, struct sc_span *ret_message,
+		       struct sc_err *err)
 {
 	struct sc_span *rest = &c->stream.joined;
 	const struct sc_span first = sc_span(rest->data, container_len(*rest));

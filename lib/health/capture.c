@@ -21,7 +21,7 @@
 	"output, and remove or correct it"
 #define CURSOR_REFUSED \
 	"the feed seems to refuse the capture's cursor: for over a minute, every connection " \
-	"ended at once, with messages but no cursor; to continue without the missed messages, " \
+	"ended at once, with an error and no cursor; to continue without the missed messages, " \
 	"add --resume-reset-after 3"
 
 uint64_t sc_health_count_restart(const struct sc_status *previous)
@@ -159,6 +159,10 @@ static void examine_stopped(struct sc_exam *e)
 
 static void examine_process(struct sc_exam *e, bool runs)
 {
+	const int64_t polled_us = (int64_t)e->h->capture.polled_us;
+
+	e->h->has_empty_polls = polled_us &&
+				e->h->age_ms - sc_exam_ms_since(polled_us) > CONNECT_MS;
 	examine_restarts(e, runs);
 	if (runs)
 		examine_running(e);

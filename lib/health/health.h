@@ -67,6 +67,7 @@ struct sc_health {
 	struct sc_archive_status archive; /* without one, every row is unarchived */
 	struct sc_status capture;
 	bool standby_is_ready; /* the capture runs, and could switch to its standby connection */
+	bool has_empty_polls;  /* for over a minute since the last row: a dead or quiet source */
 	bool retired, clock_jumped;
 	bool archive_hangs; /* so it is described only as the log records it */
 	int64_t age_ms, unarchived_ms;

@@ -172,7 +172,7 @@ warns_of_cursor() { [[ $("${with_clock[@]}" sc-log check --levels t) == WARNING*
 
 @test "empty polls, and those that repeat the last row, stay healthy" {
 	start_forgetful_feed
-	for body in '{"n":10}' '' '[]' '{"ok":true,"result":[]}'; do
+	for body in '{"n":10}' '' '[]' '{"ok":true,"result":[]}' '{"items":null}' '{ "items" : [ ] }'; do
 		echo "$body" >response
 		rm -rf t
 		start capture "${polling[@]}"
@@ -183,8 +183,54 @@ warns_of_cursor() { [[ $("${with_clock[@]}" sc-log check --levels t) == WARNING*
 	done
 }
 
+# poll_gives RESPONSE OPTION...: a command prints a row, and then RESPONSE to its cursor.
+poll_gives() {
+	rm -rf t
+	record_command "echo '{\"id\":1}'" --resume '.. | objects.id | numbers' "${@:2}"
+	RESPONSE=$1 record_command 'echo "$RESPONSE"' --resume '.. | objects.id | numbers' "${@:2}"
+}
+
+@test "only a response that shows an error counts as a refused cursor" {
+	for body in '{"error":"cursor expired","data":[]}' '{"errors":[{"code":7}]}' '{"status":"error"}'; do
+		poll_gives "$body"
+		grep stuck_us t/.status/capture
+	done
+	poll_gives '{"error":true}' --envelope
+	grep stuck_us t/.status/capture
+	for body in 'no errors' '{"status":"ok","error":null}' '{"at":5,"error":{"code":0,"text":""},"errors":[ ]}' \
+		'{"at":5,"error":false}' '{"data":{"errors":3}}'; do
+		poll_gives "$body"
+		run ! grep stuck_us t/.status/capture
+	done
+	rm -r t
+	feed text 1 cut next text '"busy"' close 1000 '' next text 9
+	capture "$url/?c={cursor}" --resume numbers --log t -n 3
+	periods missed unconfirmed
+}
+
+@test "a pipeline that has begun to fail is described, and fails the check with pipefail or --max-age" {
+	pipeline='(mkdir once && echo 1) | cat'
+	start capture sc-capture --log t --retry-wait 20ms --source-cmd "$pipeline"
+	wait_for grep 'status 0.*bash -o pipefail -c' capture.err
+	stop capture
+	run -0 check_later --levels
+	[[ $output != *'no run'* ]]
+	shift_clock 61
+	set -- "${with_clock[@]}" sc-capture -q --log t --exit-on-close 1000 --retry 0 --source-cmd
+	"$@" "$pipeline"
+	run -0 check_later --levels
+	[[ $output == 'OK: t: last row is 1m'*' old; no run of the source has given a row since then |'* ]]
+	run -2 check_later --levels --max-age 1m
+	run -69 "$@" "bash -o pipefail -c '$pipeline'"
+	run -2 check_later --levels
+	rmdir once
+	"$@" "$pipeline"
+	run -0 check_later --levels
+	[[ $output != *'no run'* ]]
+}
+
 @test "a quiet connection that lasts ends the warning about the cursor" {
-	feed text 1 cut next text '"busy"' close 1000 '' next text '"hello"'
+	feed text 1 cut next text '{"error":"busy"}' close 1000 '' next text '"hello"'
 	start capture sc-capture "$url/?c={cursor}" --resume numbers --log t --retry-wait 10ms
 	wait_for has_stored hello
 	wait_for check_later --levels

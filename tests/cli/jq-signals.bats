@@ -91,15 +91,16 @@ record() {
 }
 
 @test "with --log, a stop reads the backlog in the socket" {
-	printf '[%d,"%060000d"]\n' {1..25}{,} >messages
-	start feed "$SC_TESTS/cli/peer.py" run 'until [ -s pid ]; do sleep 0.02; done; kill $(cat pid)' file messages
+	seq 15 >messages
+	start feed "$SC_TESTS/cli/peer.py" run 'until [ -s pid ]; do sleep 0.02; done; kill $(cat pid)' \
+		file messages run 'sleep 0.3' text 16
 	wait_for lines feed.out 1
-	start client sc-capture -v "ws://127.0.0.1:$(head -n 1 feed.out)/" --log t --map ".[0] | $SLOW"
+	start client sc-capture -v "ws://127.0.0.1:$(head -n 1 feed.out)/" --log t --map "$SLOW"
 	wait_for has client.err 'connected to'
 	echo "$pid" >pid
 	await client
 	[[ $ended -eq 143 ]]
-	prints <(seq 25) sc-log read t --payload
+	prints <(seq 16) sc-log read t --payload
 	sc-log check --levels t
 }
 
