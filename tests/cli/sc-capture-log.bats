@@ -104,7 +104,7 @@ metric() { grep -qs "^sc_capture_$2{.*} $3\$" "$1.prom"; } # FILE NAME PATTERN
 @test "a first signal also waits for the last sync of a capture that is ending by itself" {
 	rows 1 1 | sc-log append -q --create t
 	ASAN_OPTIONS=detect_leaks=0 start capture strace -D -f -qq -o trace -P t/journal/*.journal -e trace=fdatasync -e inject=fdatasync:delay_enter=30s:when=1 \
-		sc-capture -v --source-cmd 'echo 2' --log t --count 1
+		sc-capture -v --source-cmd 'printf 2' --log t --exit-on-close 1000 # no newline, so nothing follows the row
 	wait_for has trace fdatasync
 	wait_for grep '^SigBlk:.*0...$' "/proc/$pid/status" # its loop no longer reads SIGTERM
 	kill -TERM "$pid"
