@@ -32,6 +32,7 @@
 
 #define SC_CAPTURE_TEXT_MAX (16u << 20) /* of a message file or a command's output */
 #define SC_STANDBY_BACKDATE_MS 4000     /* at most, of the rows that a switch adds to a log */
+#define SC_PIPEFAIL_ADVICE "if it is a pipeline, bash -o pipefail -c reports a failure of any part"
 #define SC_CAPTURE_DROPPED "dropped the connection to"
 
 /* A message list is a buffer of messages, each followed by a NUL. */
@@ -93,6 +94,8 @@ struct sc_feed_stream {
 	bool bad;                /* the rest of it is unusable */
 	struct sc_err no_feed;   /* why it is no feed at all; code 0: it may be one */
 	struct sc_span held;     /* its first line, in `jsonl`, while that may be a whole document */
+	bool may_join_lines;     /* the capture has set PYTHONUNBUFFERED for its command */
+	struct sc_span joined;   /* the remaining messages of such a line, in `jsonl` */
 	struct sc_bytes document; /* all of it, while it may be one value on several lines */
 	bool may_be_document, has_length;
 	struct sc_timer *hold_timer;

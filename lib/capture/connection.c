@@ -43,7 +43,8 @@ static void take_events(struct sc_feed_connection *c, const struct sc_client_mes
 {
 	struct sc_span rest = piece->payload, message = { 0 };
 
-	while (rest.len && !c->stream.bad && !sc_capture_count_reached(c->capture)) {
+	while ((rest.len || c->stream.joined.len) && !c->stream.bad &&
+	       !sc_capture_count_reached(c->capture)) {
 		struct sc_err err;
 		int rc;
 
@@ -218,8 +219,15 @@ static void on_finished(void *arg, const struct sc_err *err)
 {
 	struct sc_feed_connection *c = arg;
 
-	if (sc_feed_is_active(c))
-		sc_pipe_finished(c->pipe, err->code && c->command.end.code ? &c->command.end : err);
+	if (!sc_feed_is_active(c))
+		return;
+	sc_pipe_finished(c->pipe, err->code && c->command.end.code ? &c->command.end : err);
+	if (!c->capture->writer)
+		return;
+	/* Only the writer has work left. After a signal, it is awaited outside the loop. */
+	c->pipe->drain_ms = 0;
+	if (c->pipe->signo)
+		sc_loop_stop(c->pipe->loop);
 }
 
 static void on_warning(void *arg, const char *text)
