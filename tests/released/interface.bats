@@ -185,7 +185,7 @@ embed() {
 	run -1 grep -vxFf now "$samples"/*-libsc.txt
 
 	"$BATS_TEST_DIRNAME/declarations.sh" "$SC_ROOT/lib" sc/{error,log,streams}.h >now
-	# The other releases have the headers of bb153f6.
+	# Each other release has the headers of the one before it.
 	for release in bb153f6 ec17ee64 808c9b94; do
 		mkdir $release
 		zstd -dc "$samples/$release-data.tar.zst" | tar -x -C $release --no-same-owner --wildcards '*include/sc/*'
