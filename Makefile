@@ -3,14 +3,15 @@ ifneq ($(shell uname -s),Linux)
 $(error cannot build sc: it needs Linux with glibc; build it in a container or virtual machine of Debian)
 endif
 
-CC ?= gcc
 OUT ?= build
 PREFIX ?= /usr/local
 DESTDIR ?=
 FUZZ_SECONDS ?= 20
 JOBS ?= $(shell nproc)
 PACKAGING := examples/packaging
-VERSION := $(shell $(PACKAGING)/version)
+# When tests/run.sh tests another tree's build, the tests install it as it is.
+IS_FOREIGN := $(filter $(SC_FOREIGN_BUILD),$(OUT))
+VERSION := $(shell $(if $(IS_FOREIGN),cat $(OUT)/version,$(PACKAGING)/version))
 BUILD = $(MAKE) -s --no-print-directory -j$(JOBS)
 
 # V=1 shows whole commands.
@@ -19,8 +20,18 @@ Q := @
 say = @printf '  %-4s %s\n' "$(1)" "$(2)"
 endif
 
+# OUT/given remembers each of these until it is given anew, so that a plain `make install` compiles nothing.
+SETTINGS := CC CPPFLAGS CFLAGS EXTRA_CFLAGS UNIT_CFLAGS LDFLAGS EXTRA_LDFLAGS HARDEN WERROR
+# In a test run, the flags of the environment may be meant for another build directory.
+ifneq ($(and $(SC_SAME_FLAGS),$(wildcard $(OUT)/used)),)
+$(foreach s,$(SETTINGS),$(eval undefine $(s)))
+endif
+GIVEN := $(foreach s,$(SETTINGS),$(if $(filter command environment,$(origin $(s))),$(s)))
+REMEMBERED := $(filter-out $(GIVEN),$(notdir $(wildcard $(SETTINGS:%=$(OUT)/given/%))))
+$(foreach s,$(REMEMBERED),$(eval $(s) := $$(strip $$(file <$(OUT)/given/$(s)))))
+
 # GNU make's own default is "cc": the house compilers are gcc and clang.
-ifeq ($(origin CC),default)
+ifneq ($(filter default undefined,$(origin CC)),)
 CC := gcc
 endif
 
@@ -37,11 +48,16 @@ FORTIFY := $(if $(findstring _FORTIFY_SOURCE,$(GIVEN_FLAGS)),,$(if $(OPTIMIZED),
 HARDEN ?= -fstack-protector-strong -fstack-clash-protection $(FORTIFY)
 ALL_CFLAGS := -std=gnu11 -D_GNU_SOURCE -Ilib $(WARN) $(HARDEN) $(GIVEN_FLAGS)
 ALL_LDFLAGS := $(if $(HARDEN),-z relro -z now) $(LDFLAGS) $(EXTRA_LDFLAGS) -Wl,--as-needed
+# Optimizing a unit test takes much longer than running it. The library that it tests keeps its flags.
+UNIT_CFLAGS ?= -O0 -U_FORTIFY_SOURCE
 SANITIZE := -fsanitize=address,undefined -fno-sanitize-recover=undefined -fno-omit-frame-pointer
 
 below = $(sort $(shell find $(1) -name '$(2)'))
 objects_of = $(patsubst %.c,$(OUT)/obj/%.o,$(1))
+shell_quote = '$(subst ','\'',$(1))'
+json_quote = "$(subst ",\",$(subst \,\\,$(1)))"
 
+SOURCES := $(call below,lib bin tests,*.c)
 PROGRAMS := $(sort $(basename $(notdir $(wildcard bin/*.c))) $(notdir $(patsubst %/,%,$(wildcard bin/*/))))
 UNITS := $(patsubst tests/unit/%_test.c,$(OUT)/unit/%_test,$(call below,tests/unit,*_test.c))
 FUZZ := $(notdir $(basename $(wildcard tests/fuzz/*.c)))
@@ -57,33 +73,56 @@ SLATEDB := $(OUT)/lib/sc/libslatedb_uniffi.so
 
 default: all installable
 
-all: $(PROGRAMS:%=$(OUT)/bin/%) $(LIBRARY_ALIASES) ## build the programs into build/bin
+all: $(PROGRAMS:%=$(OUT)/bin/%) $(LIBRARY_ALIASES) $(OUT)/compile_commands.json ## build the programs into build/bin
 
 # A user learns of all missing libraries at once, before anything is compiled.
-SYSTEM_CHECKED := $(OUT)/obj/system-checked
-$(SYSTEM_CHECKED):
+check-system:
 	@$(PACKAGING)/check-system $(CC) $(GIVEN_FLAGS)
-	@mkdir -p $(@D)
-	@touch $@
+
+# record FILE,VARIABLES: OUT/FILE holds their values, and is rewritten only when these change.
+# The check comes first, so that a mistyped compiler or flag is not remembered.
+define record
+value_of_$(1) := $$(strip $$(foreach v,$(2),$$($$(v))))
+ifneq ($$(wildcard $(OUT)/$(1)) $$(strip $$(file <$(OUT)/$(1))),$(OUT)/$(1) $$(value_of_$(1)))
+.PHONY: $(OUT)/$(1)
+$(OUT)/$(1): check-system
+	@mkdir -p $$(@D)
+	@printf '%s\n' $$(call shell_quote,$$(value_of_$(1))) >$$@
+endif
+endef
+$(foreach s,$(GIVEN),$(eval $(call record,given/$(s),$(s))))
+$(eval $(call record,used/compile,CC ALL_CFLAGS))
+$(eval $(call record,used/unit,UNIT_CFLAGS))
+$(eval $(call record,used/preload,CC WARN))
+$(eval $(call record,used/link,ALL_LDFLAGS LIBS))
+$(eval $(call record,used/tree,CURDIR))
+$(eval $(call record,version,VERSION))
+RECORDS := $(GIVEN:%=$(OUT)/given/%) $(OUT)/used/tree
+
+# For editors, which look for it in build/.
+EDITOR_COMMAND := cc $(ALL_CFLAGS) -DSC_TEST_HOOKS -DSC_VERSION='"0"' -c
+EDITOR_ENTRY := {"directory":$(call json_quote,$(CURDIR)),"command":$(call json_quote,$(EDITOR_COMMAND) @FILE@),"file":"@FILE@"}
+$(OUT)/compile_commands.json: $(OUT)/used/compile $(OUT)/used/tree $(sort $(dir $(SOURCES)))
+	@printf '%s\n' $(SOURCES) | ENTRY=$(call shell_quote,$(EDITOR_ENTRY)) awk ' \
+		{ entry = ENVIRON["ENTRY"]; gsub(/@FILE@/, $$0, entry); print (NR == 1 ? "[" : ",") entry } \
+		END { print "]" }' >$@.$$$$ && mv -f $@.$$$$ $@
 
 # The rule names its object through OUT, which one call may give as an absolute path and the next as a relative one.
 DEPFLAGS = -MMD -MP -MT '$$(OUT)/$(@:$(OUT)/%=%)'
-$(OUT)/obj/%.o: %.c | $(SYSTEM_CHECKED)
+$(OUT)/obj/%.o: %.c $(OUT)/used/compile | $(RECORDS)
 	@mkdir -p $(@D)
 	$(call say,CC,$<)
 	$(Q)$(CC) $(ALL_CFLAGS) $(DEPFLAGS) -c -o $@ $<
 
 $(OUT)/obj/lib/cast/server/status.o: lib/cast/server/status.html
 
-# Only one object contains the version. OUT/version is rewritten when the version changes.
+# Only one object contains the version.
 $(OUT)/obj/lib/base/version.o: ALL_CFLAGS += -DSC_VERSION='"$(VERSION)"'
 $(OUT)/obj/lib/base/version.o: $(OUT)/version
-$(OUT)/version: $(if $(filter $(VERSION),$(file <$(OUT)/version)),,FORCE)
-	@mkdir -p $(@D)
-	@echo $(VERSION) >$@
 
 # The directories are prerequisites so that a deleted source leaves the archive.
-$(LIBRARY): $(call objects_of,$(call below,lib,*.c)) $(shell find lib -type d)
+# Everything is linked with it, and so is linked again when the flags for that change.
+$(LIBRARY): $(call objects_of,$(call below,lib,*.c)) $(shell find lib -type d) $(OUT)/used/link
 	@mkdir -p $(@D)
 	@rm -f $@
 	$(call say,AR,$@)
@@ -107,8 +146,7 @@ $(foreach p,$(PROGRAMS),$(eval $(call program_rule,$(OUT)/bin/$(p),bin/$(p))))
 $(foreach b,$(BENCH),$(eval $(call program_rule,$(b),tests/bench/$(notdir $(b)))))
 $(foreach i,$(INTEROP),$(eval $(call program_rule,$(i),tests/interop/$(notdir $(i)))))
 
-# Optimizing a unit test takes much longer than running it. The library that it tests keeps its flags.
-UNIT_CFLAGS ?= -O0 -U_FORTIFY_SOURCE
+$(UNITS:$(OUT)/%=$(OUT)/obj/tests/%.o): $(OUT)/used/unit
 $(OUT)/obj/tests/unit/%_test.o: ALL_CFLAGS += $(UNIT_CFLAGS)
 
 $(OUT)/%_test: $(OUT)/obj/tests/%_test.o $(LIBRARY)
@@ -120,7 +158,7 @@ include lib/sc/libsc.mk
 -include tests/fault/fault.mk
 
 # For LD_PRELOAD; not sanitized, so that it fits into any program.
-$(OUT)/fault/%.so: tests/fault/%_preload.c
+$(OUT)/fault/%.so: tests/fault/%_preload.c $(OUT)/used/preload | $(RECORDS)
 	@mkdir -p $(@D)
 	$(call say,LD,$@)
 	$(Q)$(CC) -std=gnu11 -D_GNU_SOURCE $(WARN) -O2 -g -fPIC -shared -o $@ $< -ldl
@@ -134,7 +172,9 @@ $(OUT)/libfuzzer/%: $(OUT)/obj/tests/fuzz/%.o $(LIBRARY)
 	$(call link,-fsanitize=fuzzer)
 
 tests: $(UNITS) $(FUZZ:%=$(OUT)/fuzz/%) $(FAULTS) $(INTEROP) ## build what the tests run
-objects: $(call objects_of,$(filter-out tests/bench/peers/% tests/released/% %_preload.c,$(call below,lib bin tests,*.c)))
+# What tests/run.sh builds for any test but a unit test. Few need the benchmarks' tools or libsc, so those are only kept current.
+test-helpers: all $(filter %.so,$(FAULTS)) $(INTEROP) $(wildcard $(BENCH)) $(if $(wildcard $(OUT)/install),installable)
+objects: $(call objects_of,$(filter-out tests/bench/peers/% tests/released/% %_preload.c,$(SOURCES)))
 bench-tools: $(BENCH) $(OUT)/interop-bin/aged $(OUT)/fault/clock.so
 
 unit: $(UNITS)
@@ -229,7 +269,7 @@ lint: check-format ## also run the linters and both compilers, and look for stra
 	@tests/lint.sh code
 
 format: ## lay out sources as .clang-format says
-	@clang-format -i $(if $(FILES),$(FILES),$(call below,lib bin tests,*.c))
+	@clang-format -i $(if $(FILES),$(FILES),$(SOURCES))
 
 fuzz: ## run each fuzz target for FUZZ_SECONDS
 	@$(PACKAGING)/deps lint
@@ -312,9 +352,10 @@ help: ## list the targets
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  \1	\2/p' Makefile $(PACKAGING)/dist/dist.mk | expand -t 16
 	@echo "Variables: CC (gcc, clang), PREFIX, LIBDIR, DESTDIR, OUT, CPPFLAGS, CFLAGS, LDFLAGS, EXTRA_CFLAGS, EXTRA_LDFLAGS, HARDEN,"
 	@echo "JOBS, FUZZ_SECONDS, ARCH (amd64, arm64). WERROR=1 makes warnings errors; V=1 shows commands."
+	@echo "The compiler and its flags are remembered until you give others, or delete OUT/given."
 
 -include $(shell find $(OUT)/obj -name '*.d' 2>/dev/null)
 .PHONY: default all tests threaded-tests objects bench-tools unit deps duckdb slatedb demo demo-cluster check check-all check-asan check-tsan check-docs docs check-layers check-rooms \
-	check-previous check-release check-format build-long build-asan build-tsan lint format fuzz bench install deb uninstall clean help FORCE
+	check-previous check-release check-format build-long build-asan build-tsan lint format fuzz bench install deb uninstall clean help check-system test-helpers
 .SECONDARY:
 .DELETE_ON_ERROR:

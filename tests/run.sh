@@ -21,10 +21,12 @@
 #               previous/upgraded is its feed tests again with today's recipes, if those have changed
 # "all" (no argument) is all but "previous"; SUITE/NAME runs the files of a suite whose
 # name contains NAME. SC_BUILD is the build folder (build; build/asan for a sanitized one).
+# What the tests run is first built there, with the flags that it remembers. Another tree's build is tested as it is.
 # After "previous", cli and interop/feeds omit the cases that they would only repeat.
 # --after says that TIER has just been run, so "previous" omits its cases in the cli files that have not changed.
 # --case runs only the cases whose name contains TEXT, in files that have cases: bats, C and Python tests.
 # SC_TEST_LIMIT_S replaces the time limits of files and cases. SC_FAILED_LIST is a file to which the failures are appended.
+# SC_KEEP=1 keeps the directory of each file that fails, and prints its path.
 # --skip omits the files that SUITE/NAME would select.
 # SC_CLI_PATH precedes PATH in the cli suite: a directory with a jq that starts faster than version 1.6, for example.
 # Tests inherit only the variables that tests/lib/environment.bash lists.
@@ -42,6 +44,7 @@ cd "$root" || exit 70
 SC_BUILD=$(realpath -m "${SC_BUILD:-build}")
 SC_INTEROP=$(realpath -m "${SC_INTEROP:-build/interop}")
 export SC_BUILD SC_INTEROP SC_ROOT=$root
+export SC_SAME_FLAGS=1 # see the Makefile
 export SC_DUCKDB=${SC_DUCKDB:-$SC_BUILD/lib/sc/libduckdb.so} # unit tests are not beside the programs
 export SC_SLATEDB=${SC_SLATEDB:-$SC_BUILD/lib/sc/libslatedb_uniffi.so}
 export ASAN_OPTIONS=${ASAN_OPTIONS:-abort_on_error=0:detect_leaks=1:strict_string_checks=1:detect_stack_use_after_return=1}
@@ -73,7 +76,7 @@ column=plain
 previous=${SC_PREVIOUS:-$(<tests/released/last)}
 finished_tier=
 case_text=
-declare -a skips=() sets=()
+declare -a skips=() sets=() kept=()
 declare -A queued=() omitted_of=()
 pattern= # the NAME of the current SUITE/NAME
 matched=
@@ -85,7 +88,8 @@ finish() {
 		kill -TERM "$pid" 2>/dev/null
 	done
 	wait
-	rm -rf "$work" "$quick"
+	printf '%s\0' "$work"/* "$quick"/* | grep -zvxF -e "$(printf '%s\n' "${kept[@]}")" | xargs -0 rm -rf
+	rmdir "$work" "$quick" 2>/dev/null
 }
 trap finish EXIT
 trap 'exit 130' INT
@@ -106,7 +110,7 @@ has_current_recipes() { # TREE
 helpers_of() { sed -En 's|^load ([a-z0-9_-]+)$|tests/cli/\1.bash|p' "$1"; } # SOURCE
 
 # A cli file that reads the manual or the examples tests something else in the last release's tree.
-reads_its_tree() { helpers_of "$1" | xargs grep -qE 'SC_ROOT|/man/|/examples/' "$1"; } # SOURCE
+reads_its_tree() { helpers_of "$1" | xargs grep -qE 'SC_ROOT|/lib/guide|/man/|/examples/' "$1"; } # SOURCE
 
 # Print the cases of the last release's cli file that --after's tier has run, with the same code and helpers.
 finished_cases() { # cli/NAME
@@ -206,11 +210,12 @@ suite_unit() {
 }
 
 suite_seeds() {
-	local target
+	local source name
 
-	for target in "$SC_BUILD"/fuzz/*; do
-		[[ -f $target && -x $target ]] || continue
-		job seeds "${target##*/}" 900 status "$target" "tests/fuzz/${target##*/}.c"
+	for source in tests/fuzz/*.c; do
+		[[ -f $source ]] || continue
+		name=$(basename "$source" .c)
+		job seeds "$name" 900 status "$SC_BUILD/fuzz/$name" "$source"
 	done
 }
 
@@ -296,6 +301,30 @@ add_suite() {
 
 source tests/lib/environment.bash
 
+is_own_build() { [[ $SC_BUILD == "$(pwd -P)/build" || $(cat "$SC_BUILD/used/tree" 2>/dev/null) -ef . ]]; }
+
+build_queued() {
+	local out entry
+	local -A targets=()
+
+	if ! is_own_build; then
+		echo "tests/run.sh: '$SC_BUILD' was not built from this tree, so it is tested as it is" >&2
+		export SC_FOREIGN_BUILD=$SC_BUILD
+		return
+	fi
+	out=$(realpath -m --relative-base=. "$SC_BUILD") # make cannot have spaces in it
+	for entry in "${queue[@]}"; do
+		[[ $entry != *"|$SC_BUILD"/@(unit|fuzz|fault)/* ]] || targets[$out/${entry##*"|$SC_BUILD/"}]=1
+		[[ $entry == @(unit|seeds)'|'* ]] || targets[test-helpers]=1
+	done
+	[[ ${#targets[@]} -gt 0 ]] || return 0
+	mkdir -p "$out"
+	if ! MAKEFLAGS='' flock -o "$out" make -s --no-print-directory -j"${JOBS:-$(nproc)}" OUT="$out" "${!targets[@]}"; then
+		echo "tests/run.sh: the build failed, so no test was run" >&2
+		exit 70
+	fi
+}
+
 # A regular expression for the cases that contain --case and are not in SC_TEST_OMIT. bats has no negative filter.
 bats_filter() { # FILE
 	cases_of "$1" | grep -vxF -e "$SC_TEST_OMIT" | grep -F -e "$case_text" | sed 's/[][\\.*^$+?(){}|]/\\&/g' | paste -sd '|'
@@ -311,7 +340,7 @@ launch() { # N SUITE NAME LIMIT KIND FILE
 	[[ $suite/$name != previous/upgraded/* ]] || SC_ROOT+=/upgraded
 	case $kind in
 	tap)
-		command=(bats --tap --print-output-on-failure)
+		command=(bats --tap --print-output-on-failure ${SC_KEEP:+--no-tempdir-cleanup})
 		[[ -z $case_text$SC_TEST_OMIT ]] || command+=(--filter "^($(bats_filter "$file"))\$")
 		command+=("$file")
 		;;
@@ -422,7 +451,21 @@ reap() { # one job
 		echo "skip $suite/$name: $s skipped, $took"
 	fi
 	[[ $s -gt 0 ]] && grep '^ok .*# skip' "$work/$n.out" | sed 's/^ok [0-9]* /     skipped: /'
-	rm -rf "${work:?}/$n" "$work/$n.out"
+	if [[ $f -gt 0 && -n ${SC_KEEP-} ]]; then
+		keep "$n"
+	else
+		rm -rf "${work:?}/$n" "$work/$n.out"
+	fi
+}
+
+# The files stay where they are, because logs and archives record absolute paths.
+keep() { # N
+	local directory=$quick/$1
+
+	[[ -d $directory ]] || directory=$work/$1
+	mv "$work/$1.out" "$directory/output.txt"
+	kept+=("$directory")
+	echo "     kept in $directory"
 }
 
 # What failed, without what passed.
@@ -479,6 +522,8 @@ main() {
 		*) add_suite "$word" ;;
 		esac
 	done
+
+	build_queued
 
 	# The set-up waits for the network more than for a core: begin with it.
 	local -a first=() rest=() single=() last=()

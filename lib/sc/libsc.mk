@@ -30,7 +30,7 @@ HOOK_SOURCES := lib/archive/format/pages_size.c lib/base/clock.c lib/base/sys.c 
 HOOKLESS := $(HOOK_SOURCES:%.c=$(OUT)/obj/install/%.o)
 $(call objects_of,$(HOOK_SOURCES)): ALL_CFLAGS += -DSC_TEST_HOOKS
 
-$(HOOKLESS): $(OUT)/obj/install/%.o: %.c lib/sc/libsc.mk | $(SYSTEM_CHECKED)
+$(HOOKLESS): $(OUT)/obj/install/%.o: %.c lib/sc/libsc.mk $(OUT)/used/compile | $(RECORDS)
 	@mkdir -p $(@D)
 	$(call say,CC,$< (no test hooks))
 	$(Q)$(CC) $(ALL_CFLAGS) $(PIC) $(DEPFLAGS) -c -o $@ $<
@@ -74,7 +74,10 @@ $(BUCKET_MODULE): $(PART)-bucket.o
 	$(call say,LD,$@)
 	$(Q)$(CC) $(ALL_LDFLAGS) -shared -Wl,--gc-sections -o $@ $< $(LIBSC_LIBS)
 
-installable: $(INSTALL_PROGRAMS) $(INSTALL_LIBRARIES) $(BUCKET_MODULE)
+ifeq ($(IS_FOREIGN),)
+installable: $(INSTALL_PROGRAMS)
+installable install-lib: $(INSTALL_LIBRARIES) $(BUCKET_MODULE)
+endif
 tests: installable
 
 # A directory as sc.pc needs it: relative to the prefix, with its spaces escaped.
@@ -83,7 +86,7 @@ pc_path = $(call pc_escape,$(subst ^,,$(subst ^$(PREFIX)/,$${prefix}/,^$(1))))
 
 # The module finds SlateDB in its own directory, through a link unless that is PREFIX/lib/sc.
 MODULE_DIR = $(DESTDIR)$(LIBDIR)/sc
-install-lib: $(INSTALL_LIBRARIES) $(BUCKET_MODULE)
+install-lib:
 	install -d "$(DESTDIR)$(LIBDIR)/pkgconfig" "$(DESTDIR)$(INCLUDEDIR)/sc"
 	install -m 644 $(PUBLIC_HEADERS:%=lib/sc/%) "$(DESTDIR)$(INCLUDEDIR)/sc/"
 	install -m 644 $(INSTALL_LIBRARIES) "$(DESTDIR)$(LIBDIR)/"

@@ -1,4 +1,4 @@
-# The default build is hardened, and a packager's flags reach the compiler.
+# The default build is hardened, a packager's flags reach the compiler, and nothing outdated is kept or tested.
 
 load ../lib/common
 
@@ -64,4 +64,103 @@ build() { env -i PATH="$PATH" make -s -C "$SC_ROOT" OUT="$PWD/out" CPPFLAGS="-I$
 @test "make dist says at its start that it needs Debian 12" {
 	run -2 build dist IS_DEBIAN_12=
 	[[ $output == *'make dist needs Debian 12'* && ! -e out ]]
+}
+
+# A tree with the real rules and runner, one program and one unit test. Both fail unless sc_value returns 0.
+small_tree() {
+	(cd "$SC_ROOT" && cp --parents -t "$OLDPWD" Makefile lib/sc/libsc.mk examples/packaging/{version,dist/dist.mk} \
+		tests/{run.sh,released/last} tests/lib/{tiers,environment}.bash)
+	install /bin/true examples/packaging/check-system # slow, and tested above
+	mkdir bin tests/unit
+	printf 'quick - - %s/*\n' unit examples >tests/tiers.txt
+	printf '%s\n' 'int puts(const char *), sc_value(void);' 'int main(void) { puts("1 passed, 0 failed"); return sc_value(); }' |
+		tee bin/program.c >tests/unit/value_test.c
+	printf '#!/bin/sh\nprogram\n' | install /dev/stdin examples/a.sh
+	returns 0
+}
+
+returns() { echo "int sc_value(void); int sc_value(void) { return $1; }" >lib/value.c; }
+plainly() { env -i PATH="$PATH" "$@"; }
+
+# makes 'STEP...' [VARIABLE=VALUE]...: building the program and the test compiles or links exactly these.
+makes() {
+	plainly make -s "${@:2}" all build/unit/value_test >made
+	prints <(echo "$1") xargs < <(sed -En 's,^ *(CC|LD) .*/,,p' made | LC_ALL=C sort)
+}
+
+@test "a new flag rebuilds what it affects, and is remembered" {
+	local everything='program program.c value.c value_test value_test.c' flags="-O1 -DTEXT='\"a, #b\"'"
+
+	small_tree
+	makes "$everything"
+	makes "$everything" CFLAGS="$flags" HARDEN=
+	makes 'program value_test' LDFLAGS="-Wl,-rpath,'\$\$ORIGIN'"
+	makes 'value_test value_test.c' UNIT_CFLAGS=-O1
+	plainly make -n CFLAGS=-O3 all >/dev/null
+	makes ''
+	plainly CFLAGS="$flags" make -q OUT="$PWD/build" all
+	rm -r build/given
+	makes "$everything"
+}
+
+@test "WERROR=1 finds the warning of an object that is already built" {
+	small_tree
+	echo 'static int unused;' >>lib/value.c
+	plainly make all
+	run -2 plainly WERROR=1 make all
+	[[ $output == *-Werror=unused-variable* ]]
+}
+
+@test "flags that rebuild nothing are remembered too, but mistyped ones are not" {
+	build CFLAGS=-O1 "$PWD/out/obj/lib/base/hex.o"
+	rm -r out/given
+	prints /dev/null build CFLAGS=-O1 "$PWD/out/obj/lib/base/hex.o"
+	run -2 build CFLAGS=--mistyped "$PWD/out/obj/lib/base/hex.o"
+	prints /dev/null build "$PWD/out/obj/lib/base/hex.o"
+}
+
+@test "the runner tests the present sources, or nothing" {
+	small_tree
+	plainly tests/run.sh unit
+	[[ ! -e build/bin ]]
+	plainly tests/run.sh examples
+	returns 1
+	run -1 plainly tests/run.sh unit examples
+	[[ ${lines[-1]} == *' 2 failed' ]]
+	returns undeclared
+	run -70 plainly tests/run.sh unit
+	[[ $output == *undeclared*'no test was run' ]]
+}
+
+@test "the runner and its tests keep the flags of the build directory" {
+	small_tree
+	returns VALUE
+	plainly make OUT=build/special CFLAGS=-DVALUE=0 all
+	echo 'make -q -C "$SC_ROOT" OUT="$SC_BUILD" all' >>examples/a.sh
+	returns '2 * VALUE'
+	run -0 plainly CC=false CFLAGS=-O2 MAKEFLAGS='-- CFLAGS=-O2' SC_BUILD=build/special tests/run.sh examples
+	[[ $output == *lib/value.c* && $output != *bin/program.c* ]]
+}
+
+@test "the runner and its tests leave another tree's build as it is" {
+	mkdir old new
+	(cd old && small_tree && plainly make all)
+	cp -a old/build before
+	cd new
+	small_tree
+	returns 1
+	sed -i 's|^program|make -C "$SC_ROOT" OUT="$SC_BUILD" installable \&\& &|' examples/a.sh
+	run -0 plainly SC_BUILD=../old/build tests/run.sh examples
+	[[ $output == *'tested as it is'* ]]
+	diff -r ../before ../old/build
+}
+
+@test "compile_commands.json has a working command for each source, also a new one" {
+	small_tree
+	plainly make all CPPFLAGS='-DTEXT=\"100%\"'
+	touch lib/value.h
+	printf '%s\n' '#include "value.h"' 'const char *text = TEXT SC_VERSION;' >tests/new.c
+	plainly make all
+	[[ $(jq -r '.[].file' build/compile_commands.json | xargs) == 'bin/program.c lib/value.c tests/new.c tests/unit/value_test.c' ]]
+	jq -r '.[] | "cd \(.directory | @sh); \(.command)"' build/compile_commands.json | sh -e
 }

@@ -6,6 +6,7 @@ setup() {
 	sc_setup
 	mkdir -p tests/{cli,lib,released} examples/{systemd,books} completions lib/sc build/bin
 	touch lib/sc/libsc.map
+	echo test-helpers: >Makefile # build.bats tests the runner with the real one
 	(cd "$SC_ROOT" && cp --parents -t "$OLDPWD" tests/run.sh tests/lib/{tiers,environment}.bash tests/released/{checkout.sh,accept.py})
 	printf '%s\n' 'quick long long cli/*' 'long release release cli/a: slow (very*' 'release - - toolchain/*' >tests/tiers.txt
 	# These cases can end before the watchdog of bats 1.11 has set its trap, and bats then waits for the whole time limit.
@@ -56,6 +57,21 @@ runner() { env -i "${settings[@]}" PATH="${PATH//"$BATS_LIBEXEC:"/}" SC_PREVIOUS
 	sed -i s/slow/lazy/ tests/cli/a.bats
 	run -65 runner --tier quick
 	[[ $output == "tests/tiers.txt:2: no test matches 'cli/a: slow (very*'"* ]]
+}
+
+@test "SC_KEEP keeps the files of a failed test, and nothing else" {
+	local settings=("TMPDIR=$PWD/tmp") kept
+
+	mkdir tmp
+	echo '@test "fails" { touch "$BATS_TEST_TMPDIR/evidence"; false; }' >tests/cli/b.bats
+	run -1 runner cli/b
+	settings+=(SC_KEEP=1)
+	run -0 runner cli/a
+	[[ -z $(ls -A tmp) ]]
+	run -1 runner cli
+	kept=$(sed -n 's/^ *kept in //p' <<<"$output")
+	[[ $(echo "$PWD"/tmp/*/*) == "$kept" && -n $(find "$kept" -name evidence) ]]
+	has "$kept/output.txt" 'not ok 1 fails'
 }
 
 @test "a test that was edited with its program fails as released, unless that line is listed" {
