@@ -449,3 +449,34 @@ bool cut_power(const struct cut *cut)
 	munmap(shared, WORKERS * sizeof(*shared));
 	return good && states > 0;
 }
+
+static pid_t directory_owner;
+
+static void remove_directory(int status, void *directory)
+{
+	if (getpid() != directory_owner)
+		return;
+	if (status != 0 && getenv("SC_KEEP")) {
+		printf("kept in %s\n", (const char *)directory);
+		return;
+	}
+	folder_empty(directory);
+	rmdir(directory);
+}
+
+const char *cut_directory(void)
+{
+	static char directory[512];
+	const char *parent = getenv("SC_POWERCUT_DIR");
+
+	if (!parent) /* in memory: the syncs are simulated */
+		parent = access("/dev/shm", W_OK) == 0 ? "/dev/shm" : "/tmp";
+	snprintf(directory, sizeof(directory), "%s/sc-powercut.XXXXXX", parent);
+	if (!mkdtemp(directory)) {
+		perror(directory);
+		exit(1);
+	}
+	directory_owner = getpid();
+	on_exit(remove_directory, directory);
+	return directory;
+}

@@ -26,5 +26,7 @@ struct cut {
 	bool after_created;     /* no cuts before that mark */
 };
 bool cut_power(const struct cut *cut);
+/* Creates the program's directory. The exit removes it, except after a failure with SC_KEEP. */
+const char *cut_directory(void);
 
 #endif

@@ -266,7 +266,7 @@ class Lab:
                 traceback.print_exc(file=sys.stdout)
             if not os.environ.get("SC_KEEP"):
                 remove(folder)
-        if os.environ.get("SC_KEEP"):
+        if failed and os.environ.get("SC_KEEP"):
             print("kept in", top)
         else:
             shutil.rmtree(top, ignore_errors=True)

@@ -353,7 +353,7 @@ static void cut_capture(const struct script *given, const char *const *options)
 	run_mark("created");
 	play_script(options);
 	survived = cut_power(&all);
-	if (getenv("SC_KEEP")) {
+	if (!survived && getenv("SC_KEEP")) {
 		printf("kept in %s\n", top);
 	} else {
 		folder_empty(top);

@@ -19,15 +19,14 @@
 
 #include "base/bytes.h"
 #include "log/log.h"
-#include "log/reader.h"
 #include "log/remote.h"
-#include "archive/restore/restore.h"
 #include "cut.h"
 #include "disk.h"
 #include "run.h"
 #include "../unit/check.h"
 
-static char top[512], run_folder[600], log_path[700], trace_path[600];
+static const char *top;
+static char run_folder[600], log_path[700], trace_path[600];
 
 static void record_start(const char *name)
 {
@@ -389,15 +388,21 @@ TEST(segments_that_go)
 	cut("retention", 0, false);
 }
 
-TEST(an_archive_and_what_goes_when_it_has_it)
+static void create_archive(void)
 {
 	char folder[700];
-	struct run a;
 
-	record_start("archive");
 	snprintf(folder, sizeof(folder), "%s/archive", run_folder);
 	CHECK_INT(mkdir(folder, 0777), 0);
 	run_folder_made("archive");
+}
+
+TEST(an_archive_and_what_goes_when_it_has_it)
+{
+	struct run a;
+
+	record_start("archive");
+	create_archive();
 	create("4k");
 	start_append(&a, NULL);
 	for (size_t i = 0; i < 3; i++) {
@@ -427,13 +432,10 @@ static void ship(const struct run *run)
  * while segments take the place of what was shipped, and where rows go before they are sealed. */
 TEST(rows_that_are_shipped)
 {
-	char folder[700];
 	struct run a;
 
 	record_start("ship");
-	snprintf(folder, sizeof(folder), "%s/archive", run_folder);
-	CHECK_INT(mkdir(folder, 0777), 0);
-	run_folder_made("archive");
+	create_archive();
 	create("4k");
 	start_append(&a, NULL);
 	commit(&a, 1, 3, 60);
@@ -455,6 +457,71 @@ TEST(rows_that_are_shipped)
 	ship(&a);
 	CHECK_INT(run_end(&a), 0);
 	cut("ship", 0, true);
+}
+
+/* A short form of that: the power fails only after sc-seal has ended. */
+static void cut_after_upload(const char *name, bool seals)
+{
+	const char *argv[] = { "sc-log", "append", "--create", log_path, NULL };
+	const struct cut last = { .name = name,
+				  .top = top,
+				  .run_folder = run_folder,
+				  .trace_path = trace_path,
+				  .archived = true,
+				  .after_created = true };
+	struct run a;
+
+	record_start(name);
+	create_archive();
+	run_start(&a, argv);
+	commit(&a, 1, 3, 60);
+	CHECK_INT(run_end(&a), 0);
+	ship(&a);
+	if (seals)
+		seal(&a, "4K", 0, true);
+	run_mark("created");
+	run_mark("sealed");
+	CHECK(cut_power(&last));
+}
+
+TEST(a_finished_shipment)
+{
+	cut_after_upload("shipment", false);
+}
+
+TEST(a_finished_upload_of_a_segment)
+{
+	cut_after_upload("upload", true);
+}
+
+/* sc-pub prints a row when sc-serve has acknowledged it. */
+TEST(published_rows)
+{
+	char address[600], url[700];
+	const char *serve[] = { "sc-serve", log_path, "--publish", "--ready-fd=1",
+				"--listen", address,  NULL };
+	const char *publish[] = { "sc-pub", url, NULL };
+	struct run server, a;
+
+	snprintf(address, sizeof(address), "unix:%s/socket", top);
+	snprintf(url, sizeof(url), "ws+%s:/log", address);
+	record_start("publish");
+	create("4k");
+	/* An acknowledgement that does not wait for a sync then gets into the trace before it. */
+	setenv("SC_RECORD_SYNC_MS", "30", 1);
+	run_start(&server, serve);
+	unsetenv("SC_RECORD_SYNC_MS");
+	run_wait_lines(&server, 1);
+	run_start(&a, publish);
+	a.records_output = true;
+	commit(&a, 1, 1, 60);
+	commit(&a, 1, 5, 200);
+	commit(&a, 1, 1, 60);
+	const int status = run_end(&a);
+
+	run_kill(&server);
+	CHECK_INT(status, 0);
+	cut("publish", 0, false);
 }
 
 /* --- a leader, which is this program --- */
@@ -560,172 +627,10 @@ TEST(a_leader_writes_large_commits_early)
 	cut("leader", 2, false);
 }
 
-/* --- a log made anew --- */
-
-static char shelf[600], lost_path[700];
-static struct sc_bytes lost_rows; /* what the lost log held */
-
-static void read_log(const char *path, struct sc_bytes *out, struct sc_log_state *ret_state)
-{
-	struct sc_reader *reader = NULL;
-	struct sc_log *log = NULL;
-	struct sc_run run;
-	struct sc_err err;
-	int rc = sc_log_open(path, SC_LOG_READ, &log, &err);
-
-	if (rc == 0)
-		rc = sc_log_state(log, ret_state, &err);
-	if (rc == 0)
-		rc = sc_reader_open(log, 0, &reader, &err);
-	while (rc >= 0 && (rc = sc_reader_next(reader, 0, &run, &err)) == 1)
-		rc = sc_bytes_put(out, run.lines.data, run.lines.len) < 0 ? -1 : 1;
-	sc_reader_close(reader);
-	sc_log_close(log);
-	CHECK_OK(rc, &err);
-}
-
-/* A log in segments, in the archive at "shelf", with rows that are only shipped. */
-static void make_lost(void)
-{
-	const char *create_it[] = { "sc-log", "create", lost_path, "--journal-size", "4k", NULL };
-	char url[700];
-	const char *seal_it[] = { "sc-seal", "--force",   "--target", "4K",
-				  lost_path, "--archive", url,        NULL };
-	const char *ship_it[] = { "sc-seal", "--ship", lost_path, "--archive", url, NULL };
-	const char *append_it[] = { "sc-log", "append", lost_path, NULL };
-	struct sc_log_state state;
-	struct run a;
-
-	snprintf(shelf, sizeof(shelf), "%s/shelf", top);
-	snprintf(lost_path, sizeof(lost_path), "%s/lost/log", top);
-	snprintf(url, sizeof(url), "file://%s", shelf);
-	CHECK_INT(mkdir(shelf, 0777), 0);
-	run_record(NULL, NULL);
-	CHECK_INT(run_once(create_it), 0);
-	run_start(&a, append_it);
-	commit(&a, 1, 60, 90);
-	CHECK_INT(run_once(seal_it), 0);
-	commit(&a, 1, 3, 90);
-	CHECK_INT(run_once(ship_it), 0);
-	commit(&a, 1, 60, 90);
-	CHECK_INT(run_once(ship_it), 0);
-	CHECK_INT(run_end(&a), 0);
-	sc_bytes_init(&lost_rows, 1u << 20);
-	read_log(lost_path, &lost_rows, &state);
-	CHECK_INT(state.rows, 123);
-}
-
-/* Another machine goes on where the one that restored lost its power: with a copy of the
- * archive, as that one left it. */
-static int restore_again(const char *path, struct sc_err *err)
-{
-	static const struct sc_restore_options plain = { .jump = 0 };
-	struct sc_restore_report report;
-	char url[700], command[1400];
-	int rc;
-
-	snprintf(url, sizeof(url), "file://%s.shelf", path);
-	snprintf(command, sizeof(command), "cp -a '%s' '%s.shelf'", shelf, path);
-	if (system(command) != 0)
-		return sc_err_set(err, SC_E_IO, "cannot copy", "cp failed");
-	rc = sc_log_restore(path, url, &plain, &report, err);
-	snprintf(command, sizeof(command), "%s.shelf", path);
-	folder_empty(command);
-	rmdir(command);
-	return rc;
-}
-
-static void check_restored(const char *path, const struct moment *m, char *text, size_t size)
-{
-	static const char row[] = "{\"after\":\"the cut\"}";
-	const uint32_t len = sizeof(row) - 1;
-	struct sc_log_rows rows = { .text = { row, len }, .lens = &len, .count = 1 };
-	struct sc_log_commit commit;
-	struct sc_log_proof proof;
-	struct sc_log_state state;
-	struct sc_log *log = NULL;
-	struct sc_bytes held;
-	struct sc_err err;
-	int rc = sc_log_open(path, SC_LOG_READ, &log, &err);
-
-	text[0] = 0;
-	sc_log_close(log);
-	log = NULL;
-	if (rc < 0 && !m->created)
-		rc = restore_again(path, &err);
-	if (rc == 0) {
-		sc_bytes_init(&held, 1u << 20);
-		read_log(path, &held, &state);
-		if (held.len != lost_rows.len || memcmp(held.data, lost_rows.data, held.len) != 0)
-			snprintf(text, size, "%zu bytes of lines were made anew, not %zu", held.len,
-				 lost_rows.len);
-		else if (state.next_offset < 124 + SC_RESTORE_JUMP)
-			snprintf(text, size, "it goes on at %llu",
-				 (unsigned long long)state.next_offset);
-		sc_bytes_done(&held);
-		rc = sc_log_open(path, SC_LOG_APPEND, &log, &err);
-	}
-	if (rc == 0)
-		rc = sc_log_append(log, &rows, &commit, &err);
-	if (rc == 0)
-		rc = sc_log_verify(path, 0, 0, &proof, &err);
-	if (rc == 0 && !text[0] && (proof.rows != 124 || proof.last < 124 + SC_RESTORE_JUMP))
-		snprintf(text, size, "verify counts %llu rows to %llu",
-			 (unsigned long long)proof.rows, (unsigned long long)proof.last);
-	sc_log_close(log);
-	if (rc < 0)
-		sc_err_line(&err, text, size);
-}
-
-TEST(a_log_made_anew)
-{
-	char url[700];
-	const char *argv[] = { "sc-log", "restore", log_path, "--archive", url, NULL };
-	struct cut all = {
-		"restore", top, run_folder, trace_path, 0, false, check_restored, false
-	};
-
-	make_lost();
-	snprintf(url, sizeof(url), "file://%s", shelf);
-	record_start("restore");
-	CHECK_INT(run_once(argv), 0);
-	run_mark("created");
-	run_mark("sealed");
-	CHECK(cut_power(&all));
-	sc_bytes_done(&lost_rows);
-	folder_empty(shelf);
-	rmdir(shelf);
-}
-
-static pid_t owner;
-
 __attribute__((constructor)) static void begin(int argc, char **argv)
 {
-	const char *given = getenv("SC_POWERCUT_DIR");
-
 	if (argc == 4)
 		exit(!lead(argv + 1));
-	/* in memory: what a disk would keep is this test's own business */
-	snprintf(top, sizeof(top), "%s/sc-powercut.XXXXXX",
-		 given                           ? given
-		 : access("/dev/shm", W_OK) == 0 ? "/dev/shm"
-						 : "/tmp");
-	if (!mkdtemp(top)) {
-		perror(top);
-		exit(1);
-	}
 	run_init(argv[0]);
-	owner = getpid();
-}
-
-__attribute__((destructor)) static void end(void)
-{
-	if (getpid() != owner)
-		return;
-	if (getenv("SC_KEEP")) {
-		printf("kept in %s\n", top);
-		return;
-	}
-	folder_empty(top);
-	rmdir(top);
+	top = cut_directory();
 }

@@ -17,6 +17,7 @@
 #include "trace.h"
 
 #define WAIT_MS 60000
+#define OUTPUT_BYTES 65536
 
 static char home[PATH_MAX], record_var[2 * PATH_MAX];
 static int trace_fd = -1;
@@ -60,7 +61,7 @@ void run_record(const char *folder, const char *trace)
 
 static void put_record(enum rec_kind kind, const char *path, const char *data)
 {
-	char buf[sizeof(struct rec) + 256];
+	char buf[sizeof(struct rec) + OUTPUT_BYTES];
 	struct rec head = { .kind = kind,
 			    .pid = (uint32_t)getpid(),
 			    .path_len = (uint32_t)strlen(path),
@@ -131,11 +132,14 @@ void run_start(struct run *run, const char *const *argv)
 /* Take what it prints; false at the end of its output. */
 static int take(struct run *run)
 {
-	char buf[65536];
-	ssize_t n = read(run->out, buf, sizeof(buf));
+	char buf[OUTPUT_BYTES + 1];
+	ssize_t n = read(run->out, buf, OUTPUT_BYTES);
 
 	if (n <= 0)
 		return 0;
+	buf[n] = 0;
+	if (run->records_output)
+		put_record(REC_ACK, "", buf);
 	for (ssize_t i = 0; i < n; i++) {
 		if (buf[i] == '\n') {
 			run->lines++;

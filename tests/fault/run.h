@@ -6,6 +6,7 @@
 #ifndef SC_FAULT_RUN_H
 #define SC_FAULT_RUN_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>
@@ -23,6 +24,7 @@ struct run {
 	size_t lines;      /* that came out */
 	char tail[256];    /* the last one of them, cut */
 	size_t tail_len;
+	bool records_output; /* for a program whose acknowledgements bypass the recorder */
 };
 /* ARGV[0] is a program's name (sc-log), NULL at the end. */
 void run_start(struct run *run, const char *const *argv);
