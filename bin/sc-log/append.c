@@ -157,6 +157,7 @@ int run_append(const void *given, char *const *operands, struct sc_err *err)
 			 : o->no_pairs                      ? SC_PAIRS_NEVER
 							    : SC_PAIRS_AUTO,
 		.warn_nested = true,
+		.warn_merged = !o->common.quiet,
 		.bare_records = o->no_pairs,
 		.wrap = o->wrap,
 		.mirror = o->mirror,

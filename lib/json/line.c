@@ -132,6 +132,18 @@ enum sc_line_form sc_line_recognize(struct sc_span text, struct sc_line_parts *r
 	return sc_line_recognize_named(text, NULL, ret_parts);
 }
 
+bool sc_line_is_merged(struct sc_span text)
+{
+	struct sc_span name = { NULL, 0 };
+	struct sc_line_parts parts;
+	enum sc_line_form form;
+
+	if (!sc_span_starts(text, SC_SPAN("[\"")))
+		return false;
+	form = sc_line_recognize_named(text, &name, &parts);
+	return (form == SC_LINE_PAIR || form == SC_LINE_TIMED) && parts.offset;
+}
+
 bool sc_line_parse(struct sc_span text, bool trusted, struct sc_line *ret_line)
 {
 	struct sc_line_parts parts;

@@ -26,7 +26,7 @@ struct sc_publines {
 	size_t message_max, unchecked_max;
 	bool invalid;   /* an unchecked row proved invalid */
 	bool oversized; /* a line was refused for its length */
-	bool refused, warned_ambiguous;
+	bool refused, warned_ambiguous, warned_shared;
 	struct sc_publication_result result;
 };
 
@@ -137,10 +137,21 @@ struct sc_publication_result *sc_publines_result(struct sc_publines *l)
 
 static void skip(struct sc_publines *l, uint64_t line)
 {
-	if (l->result.skipped++ == 0 && l->events.say)
+	l->result.skipped++;
+	if (!l->events.say)
+		return;
+	if (!l->warned_shared && sc_pubrow_shares_offset(l->rows)) {
+		l->warned_shared = true;
+		l->events.say(SC_LOSS, NULL,
+			      "line %llu: it has the offset of the line before it, and such lines "
+			      "are skipped; " SC_PUBROW_ONE_LINE
+			      ", or use --pairs instead of --producer",
+			      (unsigned long long)line);
+	} else if (l->result.skipped == 1) {
 		l->events.say(SC_NOTICE, NULL,
 			      "line %llu: skipping rows whose numbers were already published",
 			      (unsigned long long)line);
+	}
 }
 
 void sc_publines_duplicate(struct sc_publines *l, uint64_t line)

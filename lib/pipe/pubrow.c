@@ -25,7 +25,9 @@ struct sc_pubrow {
 		uint64_t first, last;
 	} gaps[GAPS_MAX];
 	size_t gap_count;
-	bool ambiguous, warned_timed;
+	uint64_t previous_offset; /* of the latest pair, whether it was taken or skipped */
+	struct sc_bytes previous_msg;
+	bool ambiguous, warned_whole, shares_offset;
 	struct sc_form form;
 	struct sc_err warning;
 };
@@ -41,6 +43,7 @@ int sc_pubrow_new(const struct sc_pubrow_options *options, struct sc_pubrow **re
 	sc_bytes_init(&p->schema_text, 16u << 20);
 	sc_bytes_init(&p->row, SIZE_MAX / 4);
 	sc_bytes_init(&p->check, SIZE_MAX / 4);
+	sc_bytes_init(&p->previous_msg, SIZE_MAX / 4);
 	*ret_pubrow = p;
 	return 0;
 }
@@ -53,6 +56,7 @@ void sc_pubrow_free(struct sc_pubrow *p)
 	sc_bytes_done(&p->schema_text);
 	sc_bytes_done(&p->row);
 	sc_bytes_done(&p->check);
+	sc_bytes_done(&p->previous_msg);
 	free(p);
 }
 
@@ -87,15 +91,21 @@ static int on_line(struct sc_err *err, uint64_t line)
 	return sc_err_field_u64(err, "line", line);
 }
 
-static void warn_if_timed(struct sc_pubrow *p, struct sc_span text)
+static void warn_if_whole(struct sc_pubrow *p, struct sc_span text)
 {
 	struct sc_line_parts parts;
 
-	if (p->warned_timed || sc_line_recognize(text, &parts) != SC_LINE_TIMED)
+	if (p->warned_whole)
 		return;
-	p->warned_timed = true;
-	sc_err_set(&p->warning, SC_E_DATA, tried,
-		   "it looks like [offset,time,msg] and is published whole; " SC_LINE_TIMED_ADVICE);
+	if (sc_line_recognize(text, &parts) == SC_LINE_TIMED)
+		sc_err_set(&p->warning, SC_E_DATA, tried,
+			   "it looks like [offset,time,msg] and is published "
+			   "whole; " SC_LINE_TIMED_ADVICE);
+	else if (sc_line_is_merged(text))
+		sc_err_set(&p->warning, SC_E_DATA, tried,
+			   "it looks like [name,offset,msg] and is published "
+			   "whole; " SC_LINE_MERGED_ADVICE);
+	p->warned_whole = p->warning.code != 0;
 }
 
 /* The message of a line; 1 and its offset when it is a pair. */
@@ -108,14 +118,15 @@ static int unpair(struct sc_pubrow *p, struct sc_span text, struct sc_line *ret_
 		struct sc_err form;
 
 		if (p->o.form == SC_PUBROW_AUTO) {
-			warn_if_timed(p, text);
+			warn_if_whole(p, text);
 			return 0;
 		}
 		sc_err_clear(&form);
 		sc_err_next(&form, "for rows without offsets, use --bare or --numbered");
 		sc_form_explain(&p->form, text, &form);
 		sc_err_set(err, SC_E_DATA, tried, "it is not a pair [offset,msg]");
-		return sc_err_next(err, "%s", form.next);
+		return sc_err_next(err, "%s",
+				   sc_line_is_merged(text) ? SC_LINE_MERGED_REMEDY : form.next);
 	}
 	if (p->o.form == SC_PUBROW_AUTO && !p->schema_text.len) {
 		p->ambiguous = true;
@@ -170,16 +181,30 @@ static int check_line(struct sc_pubrow *p, struct sc_span line, struct sc_span *
 	return rc;
 }
 
+/* A reader that restarts may repeat its last line, but unchanged. */
+static void compare_with_previous(struct sc_pubrow *p, const struct sc_line *pair)
+{
+	if (pair->offset == p->previous_offset &&
+	    !sc_span_equal(sc_bytes_span(&p->previous_msg), pair->msg))
+		p->shares_offset = true;
+	p->previous_offset = pair->offset;
+	sc_bytes_clear(&p->previous_msg);
+	/* Without memory, a repeat counts as another message. */
+	(void)sc_bytes_put(&p->previous_msg, pair->msg.data, pair->msg.len);
+}
+
 /* Its number; false: the server has it, or a later one. */
 static bool number_it(struct sc_pubrow *p, const struct sc_line *pair, uint64_t line,
 		      uint64_t *ret_number)
 {
 	uint64_t number = p->last + 1;
 
-	if (p->o.form == SC_PUBROW_PAIRS)
+	if (p->o.form == SC_PUBROW_PAIRS) {
 		number = pair->offset;
-	else if (p->o.form == SC_PUBROW_LINES)
+		compare_with_previous(p, pair);
+	} else if (p->o.form == SC_PUBROW_LINES) {
 		number = line;
+	}
 	if (number <= p->last)
 		return false;
 	*ret_number = number;
@@ -209,7 +234,8 @@ static int not_above(const struct sc_pubrow *p, uint64_t offset, struct sc_err *
 {
 	sc_err_set(err, SC_E_DATA, tried, "its offset is %llu, and %llu came before it",
 		   (unsigned long long)offset, (unsigned long long)p->last);
-	return sc_err_next(err, "sort the input by offset");
+	return sc_err_next(err,
+			   offset == p->last ? SC_PUBROW_ONE_LINE : "sort the input by offset");
 }
 
 int sc_pubrow_take(struct sc_pubrow *p, struct sc_span line, uint64_t line_number,
@@ -292,6 +318,11 @@ int sc_pubrow_check(struct sc_pubrow *p, struct sc_span row, uint64_t line_numbe
 const char *sc_pubrow_warning(const struct sc_pubrow *p)
 {
 	return p->warning.code ? p->warning.reason : NULL;
+}
+
+bool sc_pubrow_shares_offset(const struct sc_pubrow *p)
+{
+	return p->shares_offset;
 }
 
 bool sc_pubrow_ambiguous(const struct sc_pubrow *p)

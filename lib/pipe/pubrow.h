@@ -55,6 +55,9 @@ int sc_pubrow_check(struct sc_pubrow *pubrow, struct sc_span row, uint64_t line_
 		    struct sc_err *err);
 /* A warning about the row just taken, or NULL. */
 const char *sc_pubrow_warning(const struct sc_pubrow *pubrow);
+/* SC_PUBROW_PAIRS has met two different lines with one offset, so it has skipped a row that is not stored. */
+bool sc_pubrow_shares_offset(const struct sc_pubrow *pubrow);
+#define SC_PUBROW_ONE_LINE "print one line for each row, as with --filter '[.data[]]'"
 /* SC_PUBROW_AUTO has met a line that would be valid both as a pair and as a bare row. */
 bool sc_pubrow_ambiguous(const struct sc_pubrow *pubrow);
 /* Append the line [OFFSET,row] with its LF, as a log of that schema stores it; OFFSET 0 is null. */

@@ -153,3 +153,44 @@ stored() { sc-sub --offset earliest --until-end --payload "$stream"; }
 	run -0 sc-pub --window 8 "$stream" </dev/null
 	[[ $output == *'--window has no effect'* ]]
 }
+
+@test "several lines of one row are reported despite --quiet, and both remedies store them" {
+	printf '%s\n' '{"data":[{"n":1},{"n":2}]}' '{"data":[{"n":3},{"n":4}]}' | sc-log append -q --create t
+	serve source t
+	sc-sub "$url/t" --from 1 --until-end --filter '.data[]' >in
+	sc-sub "$url/t" --from 1 --until-end --filter '[.data[]]' >whole
+	for protocol in streamcast durable; do
+		"$protocol"
+		run -0 sc-pub -q --producer first "$stream" <in
+		[[ ${#lines[@]} -eq 1 && $output == *'line 2: it has the offset of the line before'*"'[.data[]]'"*--pairs* ]]
+		[[ -z $(sc-pub -q --producer second "$stream" <whole 2>&1) ]]
+		[[ -z $(sc-pub -q --pairs "$stream" <in 2>&1) ]]
+		[[ $(stored | tr -dc 0-9) == 1312341234 ]]
+	done
+	run -65 sc-pub -q --stream-seq skip "$stream" <in
+	[[ $output == *'one line for each row'* ]]
+	run -79 sc-log append -q --create --mirror mirror <in
+	run -0 sc-log append -q --create --source t copy <in
+	[[ $output == *'use --pairs instead of --source' ]]
+	[[ $(sc-log append --pairs copy <in | wc -l) -eq 4 ]]
+}
+
+@test "every writer recognizes the lines of several logs, and --payload is the remedy" {
+	for log in a b; do sc-log append -q --create $log <<<'{"n":1}'; done
+	sc-catchup a b >merged
+	sc-catchup a b --times >timed
+	sc-catchup a b --payload >bare
+	streamcast
+	for writer in 'sc-log append rows' "sc-pub $stream" 'sc-serve --listen 127.0.0.1:0 t=-'; do
+		for form in merged timed; do
+			[[ $($writer <$form 2>&1 | grep -c 'looks like .name,offset,msg.*--payload') -eq 1 ]]
+		done
+		[[ $($writer --bare <merged 2>&1) != *'looks like'* && $($writer <bare 2>&1) != *'looks like'* ]]
+	done
+	same <(cat merged timed merged bare merged timed merged bare) <(stored)
+	for writer in 'sc-log append rows --pairs' 'sc-log append rows --mirror' "sc-pub $stream --pairs"; do
+		# shellcheck disable=SC2086 # a command with its options
+		run -65 $writer <merged
+		[[ $output == *'read with --payload'* ]]
+	done
+}

@@ -88,6 +88,14 @@ static void notice_pair(struct sc_stdin *in, struct sc_span text)
 	struct sc_line_parts parts;
 	enum sc_line_form form = in->noticed_pair ? SC_LINE_BARE : sc_line_recognize(text, &parts);
 
+	if (!in->noticed_pair && sc_line_is_merged(text)) {
+		in->noticed_pair = true;
+		sc_app_say(
+			in->host->app, SC_NOTICE,
+			"line %" PRIu64
+			" looks like [name,offset,msg] and is sent whole; " SC_LINE_MERGED_ADVICE,
+			sc_input_taken(in->reader));
+	}
 	if (form != SC_LINE_PAIR && form != SC_LINE_TIMED)
 		return;
 	in->noticed_pair = true;

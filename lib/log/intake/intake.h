@@ -63,6 +63,7 @@ struct sc_intake_options {
 	bool evolve;           /* change the schema to fit a row that it refuses */
 	bool warn_size; /* also warn of the first row that other programs may not read as it is */
 	bool warn_nested; /* also warn if the output of a reader seems to be stored whole */
+	bool warn_merged; /* and of several logs, which is only a guess: feeds send ["trade",7,{}] too */
 	void (*warn)(const struct sc_err *warning);
 	void (*refused)(const struct sc_err *refusal); /* for each line that goes to bad_fd */
 	/* Or NULL. Gets each refused line, whether or not there is a bad_fd, and the intake continues. A

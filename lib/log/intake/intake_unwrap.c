@@ -57,6 +57,12 @@ static void warn_if_nested(struct sc_intake *in, struct sc_span text, uint64_t n
 	/* This avoids scanning every array twice. */
 	if (number > 2 && !sc_span_ends(text, SC_SPAN("}]")))
 		return;
+	if (in->o->warn_merged && sc_line_is_merged(text)) {
+		in->warned_nested = true;
+		sc_intake_warn_line(in, number,
+				    "it looks like [name,offset,msg] and is treated as one "
+				    "message; " SC_LINE_MERGED_ADVICE);
+	}
 	form = sc_line_recognize(text, &parts);
 	if (number == 1 && is_import(form, &parts)) {
 		in->warned_nested = true;
@@ -110,6 +116,8 @@ static int read_required(const struct sc_intake *in, struct sc_span text,
 				       "--pairs require");
 		if (form != SC_LINE_BARE)
 			sc_err_next(in->err, "for [offset,time,msg], add --mirror");
+		else if (sc_line_is_merged(text))
+			sc_err_next(in->err, SC_LINE_MERGED_REMEDY);
 		return SC_E_DATA;
 	}
 	if (!parts->offset && o->source && has_time) {
