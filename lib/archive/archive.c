@@ -711,6 +711,7 @@ struct sc_archive_state sc_archive_state(const struct sc_archive *archive)
 		.observed = sc_archive_observes(archive),
 		.host = archive->epoch.host,
 		.floor = archive->epoch.floor,
+		.sparse_from = archive->sparse_from,
 		.common_next = archive->fork ? archive->fork : UINT64_MAX,
 	};
 	if (archive->count && archive->items[archive->count - 1].unseen)

@@ -76,10 +76,13 @@ struct sc_archive_state {
 	bool observed;            /* the log does not own it: see SC_ARCHIVE_OBSERVE */
 	const char *host;         /* of the owner */
 	uint64_t floor;           /* the rows below it have expired */
+	uint64_t sparse_from;     /* for a reader: as in struct sc_settings */
 	uint64_t common_next;     /* from here on it was found to have other rows than the log */
 };
 /* As of the opening or the last refresh. */
 struct sc_archive_state sc_archive_state(const struct sc_archive *archive);
+/* Whether every row before the archive's first is known to be older than SINCE. */
+bool sc_archive_excludes_expired(const struct sc_archive *archive, int64_t since_us);
 /* The corrected time of the row at OFFSET, which is stored as TIME; see log/times.h. */
 int64_t sc_archive_time(struct sc_archive *archive, uint64_t offset, int64_t time_us);
 /* First offset whose append time is at or after WHEN; next_offset if there is none. */

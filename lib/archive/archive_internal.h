@@ -73,6 +73,7 @@ struct sc_archive {
 	struct sc_pages pages;    /* as last read or published */
 	struct sc_pages_view view;
 	struct sc_pair_list time_fixes; /* of its log.json, for a reader */
+	uint64_t sparse_from;           /* likewise */
 	bool fixes_current;       /* they were read since the last listing */
 	/* A reader lists old segments only when it needs them. */
 	size_t tail_bytes;        /* how much of the end of list.json it reads; 0: all */

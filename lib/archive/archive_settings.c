@@ -56,6 +56,8 @@ int sc_archive_read_id(struct sc_archive *archive, struct sc_err *err)
 	if (rc == 0 && !archive->stream_id[0])
 		sc_meta_text(&s.root, "stream_id", archive->stream_id, sizeof(archive->stream_id));
 	if (rc == 0) {
+		archive->sparse_from = 0;
+		sc_json_get_u64(&s.root, "sparse_from", &archive->sparse_from);
 		archive->time_fixes.count = 0;
 		rc = sc_pair_list_read(&s.root, "time_fixes", archive->url, &archive->time_fixes,
 				       err);

@@ -56,6 +56,7 @@ static int describe(struct sc_stream *s, int wire, struct sc_greeting *g,
 	g->has_end = true;
 	g->end_offset = ret_state->next_offset;
 	g->stream_id = sc_span_str(sc_log_stream_id(s->log));
+	g->sc_sparse_from = sc_log_sparse_from(s->log);
 	if (s->archive_shown)
 		g->sc_archive = sc_span_str(s->archive_shown);
 	if (sc_log_schema(s->log))

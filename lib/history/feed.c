@@ -118,7 +118,8 @@ bool sc_feed_seek_result(const struct sc_feed_info *info, uint64_t *start)
 		return info->last_offset < info->start; /* else its last row is that copy's too */
 	}
 	*start = info->start;
-	return info->extent.first == 1 || info->start > info->extent.first;
+	return info->extent.first == 1 || info->start > info->extent.first ||
+	       info->excludes_expired;
 }
 
 void sc_feed_close(struct sc_feed *feed)

@@ -73,6 +73,8 @@ struct sc_feed_info {
 	uint64_t last_offset;     /* of the last row held; 0 when none is */
 	uint64_t start;           /* FROM; for 0, the earliest */
 	bool is_uncounted;        /* a seek by row has found no count to go by */
+	bool excludes_expired;    /* a seek by time is known to match no row before the archive's first */
+	uint64_t sparse_from;     /* as in struct sc_settings */
 	bool failed;              /* there is no row to start with: sc_feed_next has the error */
 	uint64_t rows_to_damage;  /* after SC_E_DATA, if surveyed: the rows before that point, or SC_UNCOUNTED */
 };

@@ -290,6 +290,7 @@ static int search(struct sc_feed *feed, struct sc_archive *archive, struct sc_fe
 	const struct sc_archive_state kept = sc_archive_state(archive);
 	struct sc_log_point start;
 
+	info->excludes_expired = !by_row && sc_archive_excludes_expired(archive, seek->time_us);
 	if (rc == 0 && by_row && seek->row && kept.shipped && !kept.segments)
 		info->is_uncounted = sc_archive_start(archive, &start, err) != 1;
 	return rc;
@@ -312,6 +313,7 @@ static int describe(struct sc_feed *feed, struct sc_feed_info *info, struct sc_e
 	info->extent.first = state.first_offset;
 	info->extent.next = state.next_offset;
 	info->last_offset = state.last_offset;
+	info->sparse_from = state.sparse_from;
 	snprintf(info->stream_id, sizeof(info->stream_id), "%s", state.stream_id);
 	return rc;
 }

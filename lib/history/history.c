@@ -649,3 +649,8 @@ int sc_history_prove(struct sc_history *h, uint64_t from, uint64_t end, XXH3_sta
 	XXH3_freeState(saved);
 	return rc;
 }
+
+uint64_t sc_history_sparse_from(struct sc_history *h)
+{
+	return h->log ? sc_log_sparse_from(h->log) : sc_archive_state(h->archive).sparse_from;
+}

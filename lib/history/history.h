@@ -71,6 +71,10 @@ int sc_history_select(struct sc_history *history, const struct sc_selection *sel
 		      uint64_t *ret_from, uint64_t *ret_end, struct sc_err *err);
 /* If FROM is the earliest offset, how many rows were removed before it, or SC_UNCOUNTED. Otherwise 0. */
 int sc_history_count_removed(struct sc_history *history, uint64_t from, uint64_t *ret_rows, struct sc_err *err);
+/* Whether those rows are all known to be older than SINCE. */
+bool sc_history_excludes_removed(struct sc_history *history, int64_t since_us);
+/* As sc_log_sparse_from, also for an archive alone. */
+uint64_t sc_history_sparse_from(struct sc_history *history);
 /* As sc_reader_skip, for both the log and the archive. */
 void sc_history_skip(struct sc_history *history, const struct sc_segment_skip *skip);
 

@@ -234,6 +234,12 @@ int sc_history_count_removed(struct sc_history *h, uint64_t from, uint64_t *ret_
 	return MIN(rc, 0);
 }
 
+bool sc_history_excludes_removed(struct sc_history *h, int64_t since_us)
+{
+	return (h->log && sc_range_excludes_trimmed(h->log, since_us)) ||
+	       (h->archive && sc_archive_excludes_expired(h->archive, since_us));
+}
+
 /* Whether ROWS reaches back beyond FROM, into removed rows. The read that follows reports any failure. */
 static bool may_match_removed(struct sc_history *h, const struct sc_selection *rows, uint64_t from)
 {
@@ -246,6 +252,8 @@ static bool may_match_removed(struct sc_history *h, const struct sc_selection *r
 	if (h->log && sc_log_state(h->log, &state, &ignored) < 0)
 		return false;
 	if (!rows->last) {
+		if (sc_history_excludes_removed(h, rows->range.since_us))
+			return false;
 		if (from >= state.floor && !state.rows) /* no row is left to show their age */
 			return true;
 		if (from < state.floor && h->archive)

@@ -10,6 +10,7 @@
 
 #include "cli/append.h"
 #include "cli/meter.h"
+#include "cli/say.h"
 #include "history/fill.h"
 #include "history/latest.h"
 #include "history/pace.h"
@@ -477,7 +478,7 @@ static void warn_of_times(const struct sc_replay *o)
 			continue;
 		}
 		sc_err_on(&warning, "in log", s->name);
-		o->warn(&warning);
+		sc_say_warning(&warning);
 	}
 }
 

@@ -6,6 +6,7 @@
 #include <sys/param.h>
 
 #include "base/clock.h"
+#include "cli/say.h"
 #include "json/jq/condition.h"
 #include "json/jq/stored.h"
 #include "log/format/segment.h"
@@ -79,6 +80,13 @@ static bool needs_commits(const struct sc_replay *o)
 	return selects_by_time || orders_by_time || rows->times || o->latest || o->consumer;
 }
 
+/* The gaps of a sparse copy are no loss, so --quiet hides them. --fill needs their count. */
+static void hide_declared_gaps(struct sc_source *s)
+{
+	if (s->gaps.warn && !s->o->fill && !sc_says(SC_WARNING))
+		s->gaps.quiet_from = sc_history_sparse_from(s->history);
+}
+
 int sc_source_init(struct sc_source *s, struct sc_err *err)
 {
 	const struct sc_replay *o = s->o;
@@ -89,7 +97,8 @@ int sc_source_init(struct sc_source *s, struct sc_err *err)
 	s->gaps = (struct sc_gaps){ .warn = o->warn, .refuse = o->contiguous };
 	s->gaps.log = o->count > 1 ? sc_history_name(s->history) : NULL;
 	s->gaps.next = o->from_end || s->from == o->rows->range.from ? s->from : 0;
-	sc_jq_watch_comparisons(o->where, o->warn);
+	hide_declared_gaps(s);
+	sc_jq_watch_comparisons(o->where, o->warn ? sc_say_warning : NULL);
 	sc_prune_init(&s->prune, o->where, &o->rows->range);
 	s->ahead = (struct sc_ahead){ .end = s->end,
 				      .untimed = !needs_commits(o),
@@ -177,6 +186,9 @@ int sc_source_read(struct sc_source *s, struct sc_err *err)
 		s->gaps.next = 0;
 		return 0;
 	}
+	/* A gap lies before or in this run, whose writer may have started after this reader. */
+	if (s->o->follow && s->run.last - s->gaps.next >= s->run.rows)
+		hide_declared_gaps(s);
 	s->rest = s->run.lines;
 	s->marks = sc_ahead_marks(s->prune.skip.ahead, &s->run);
 	if (s->rest.len || s->window)
@@ -297,7 +309,7 @@ int sc_source_rewind(struct sc_source *s, int64_t since_us, struct sc_err *err)
 	s->window = true;
 	if (rc == 0)
 		rc = sc_history_count_removed(s->history, at, &removed, err);
-	if (removed)
+	if (removed && !sc_history_excludes_removed(s->history, since_us))
 		warn_unseen(s, SC_UNIQUE_REMOVED);
 	if (rc >= 0)
 		rc = sc_history_begin(s->history, at, s->limit, err);

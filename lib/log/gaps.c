@@ -46,7 +46,8 @@ int sc_gaps_row(struct sc_gaps *gaps, uint64_t offset, struct sc_err *err)
 			sc_err_next(err, "omit --contiguous to continue after it");
 			return SC_E_REFUSED;
 		}
-		note_gap(gaps, offset - 1);
+		if (!gaps->quiet_from || gaps->next < gaps->quiet_from)
+			note_gap(gaps, offset - 1);
 	}
 	gaps->next = offset + 1;
 	return 0;

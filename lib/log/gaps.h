@@ -18,6 +18,7 @@ struct sc_gaps {
 	const char *log; /* for messages; may be NULL */
 	bool refuse;   /* a gap is an error */
 	uint64_t next; /* the expected offset; 0 accepts any */
+	uint64_t quiet_from; /* unless 0, a gap that begins here or later is neither counted nor reported */
 	uint64_t count, warnings, offsets;
 	int64_t warned_us;
 };

@@ -198,6 +198,11 @@ int sc_log_check_retired(const struct sc_log *log, const char *tried, struct sc_
 /* Retires or revives the log, durably. 1: changed; 0: it was in that state already. */
 int sc_log_set_retired(struct sc_log *log, bool retired, struct sc_err *err);
 
+/* Records whether the offset gaps from the next row on are a filter's, and so no sign of a loss. */
+int sc_log_set_sparse(struct sc_log *log, bool sparse, struct sc_err *err);
+/* The offset since which that has been so without a break, or 0. */
+uint64_t sc_log_sparse_from(struct sc_log *log);
+
 /*
  * The URL of the store of which this log is a replica, or NULL. A replica refuses appends, migrations
  * and retirement with SC_E_CONFIG, except through its leader (replication/replication.h).

@@ -64,6 +64,8 @@ struct sc_settings {
 	uint64_t message_max, journal_bytes;
 	bool network_ok;
 	struct sc_floor floor;
+	int64_t floor_us;      /* no row below the floor is later; 0: not known */
+	uint64_t sparse_from;  /* the offset gaps that begin here or later are a filter's; 0: none is */
 	uint64_t next;         /* offsets below it are not given any more; 0: nothing is left out */
 	struct sc_pair_list holes; /* accepted losses: the rows appended before and by the end of each */
 	struct sc_pair_list time_fixes; /* see log/times.h */

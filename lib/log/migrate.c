@@ -288,3 +288,29 @@ int sc_log_set_retired(struct sc_log *log, bool retired, struct sc_err *err)
 	sc_index_abort(log, &txn);
 	return rc < 0 ? rc : changes;
 }
+
+uint64_t sc_log_sparse_from(struct sc_log *log)
+{
+	return sc_settings_check(log, NULL) == 0 ? log->settings.sparse_from : 0;
+}
+
+int sc_log_set_sparse(struct sc_log *log, bool sparse, struct sc_err *err)
+{
+	struct sc_kv_txn *txn = NULL;
+	struct sc_state state;
+	int rc;
+
+	if (sparse == (sc_log_sparse_from(log) != 0))
+		return 0;
+	rc = sc_index_begin(log, &txn, &state, err);
+	if (rc < 0)
+		return rc;
+	rc = sc_log_check_replica(log, "cannot append to", err);
+	if (rc == 0) {
+		sc_journal_leave_out(log, &state);
+		log->settings.sparse_from = sparse ? state.next : 0;
+		rc = sc_settings_share(log, &state, err);
+	}
+	sc_index_abort(log, &txn);
+	return rc;
+}

@@ -115,3 +115,9 @@ int sc_range_check(const struct sc_range *range, const char *tried, struct sc_er
 		return sc_err_set(err, SC_E_USAGE, tried, "--until is before --since");
 	return 0;
 }
+
+bool sc_range_excludes_trimmed(struct sc_log *log, int64_t since_us)
+{
+	return sc_settings_check(log, NULL) == 0 && log->settings.floor_us &&
+	       log->settings.floor_us < since_us && sc_range_check_earliest(log, NULL) == 0;
+}

@@ -31,5 +31,7 @@ int sc_range_resolve(const struct sc_range *range, struct sc_log *log, bool foll
 int sc_range_last(struct sc_log *log, uint64_t count, uint64_t *ret_from, struct sc_err *err);
 /* SC_E_DATA if rows before the first one held were lost rather than trimmed. */
 int sc_range_check_earliest(struct sc_log *log, struct sc_err *err);
+/* Whether every trimmed row is known to be older than SINCE. */
+bool sc_range_excludes_trimmed(struct sc_log *log, int64_t since_us);
 
 #endif

@@ -1,4 +1,6 @@
 /* settings_text.c: the text of log.json, in both directions. */
+#include <sys/param.h>
+
 #include "log/format/meta.h"
 #include "log/log_internal.h"
 #include "text/encoding.h"
@@ -148,6 +150,8 @@ static int read_members(const struct sc_json *root, const char *path, struct sc_
 	     !read_u64(&member, "rows", 0, UINT64_MAX, &s->floor.rows) ||
 	     !read_u64(&member, "bytes", 0, UINT64_MAX, &s->floor.bytes)))
 		return refuse(path, "the floor is not three numbers", err);
+	sc_json_get_i64(root, "floor_us", &s->floor_us);
+	sc_json_get_u64(root, "sparse_from", &s->sparse_from);
 	if (!read_u64(root, "next", 1, UINT64_MAX - 1, &s->next))
 		return refuse(path, "next is not an offset", err);
 	if (!read_u64(root, "backup_next", 1, UINT64_MAX, &s->backup_next))
@@ -284,6 +288,10 @@ static int make_text(const struct sc_settings *s, bool portable, struct sc_bytes
 	sc_jsonw_u64(&w, "rows", s->floor.rows);
 	sc_jsonw_u64(&w, "bytes", s->floor.bytes);
 	sc_jsonw_end(&w);
+	if (s->floor_us)
+		sc_jsonw_i64(sc_jsonw_newline(&w), "floor_us", s->floor_us);
+	if (s->sparse_from) /* the offsets that were skipped up to `next` may have had rows */
+		sc_jsonw_u64(sc_jsonw_newline(&w), "sparse_from", MAX(s->sparse_from, s->next));
 	if (s->next)
 		sc_jsonw_u64(sc_jsonw_newline(&w), "next", s->next);
 	put_pairs(&w, "holes", &s->holes);

@@ -95,10 +95,26 @@ static int refuse_ahead(const struct sc_log *log, uint64_t before, uint64_t next
 	return SC_E_REFUSED;
 }
 
+/* A time that no row below BEFORE exceeds, or 0. It is the last one's, unless an offset gap hides that. */
+static int64_t latest_time_below(struct sc_log *log, const struct sc_state *state, uint64_t before)
+{
+	struct sc_sealed segment;
+	struct sc_found found;
+	struct sc_err ignored;
+
+	if (sc_find_before(log, before, &segment, &ignored) == 1 && segment.last < before &&
+	    before <= segment.next)
+		return segment.last_us;
+	if (sc_find_row(log, state, before - 1, &found, &ignored) == 1 && !found.lost.to.offset)
+		return found.block.appended_us;
+	return 0;
+}
+
 /* The new floor, in STATE and log.json. */
 static int raise_floor(struct sc_log *log, struct sc_state *state, uint64_t before,
 		       struct sc_err *err)
 {
+	const int64_t floor_us = latest_time_below(log, state, before);
 	struct sc_found found;
 	int rc = sc_find_row(log, state, before, &found, err);
 
@@ -115,6 +131,7 @@ static int raise_floor(struct sc_log *log, struct sc_state *state, uint64_t befo
 	state->first = rc == 1 ? found.offset : 0;
 	state->first_us = rc == 1 ? found.block.appended_us : 0;
 	log->settings.floor = (struct sc_floor){ before, state->floor_rows, state->floor_bytes };
+	log->settings.floor_us = floor_us;
 	sc_hole_forget_trimmed(log);
 	return sc_settings_put(log, err);
 }

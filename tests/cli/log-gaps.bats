@@ -111,3 +111,56 @@ pairs() {
 	run -0 sc-sub -q "$url/sparse" --offset 1 --until-end
 	[[ $output == *' 2 to 8'* ]]
 }
+
+@test "--quiet hides only the gaps that --sparse has declared" {
+	pairs 1 4 | sc-log append -q --mirror t
+	pairs 7 | sc-log append -q --mirror --sparse t
+	serve server t
+	for reader in 'sc-log read t' 'sc-catchup t --reverse' "sc-sub $url/t --offset 1 --until-end"; do
+		[[ $($reader 2>&1) == *' 5 to 6'* ]]
+		output=$($reader -q 2>&1)
+		[[ $output == *' 2 to 3'* && $output != *' 5 to 6'* ]]
+	done
+	run -79 sc-log read -q t --from 4 --contiguous
+	sc-sub -q "$url/t" --offset 4 --until-end --events 5 5>events
+	jq -es 'any(.event == "gap" and .first == 5 and .last == 6)' events
+}
+
+@test "a follower notices when --sparse begins and ends" {
+	pairs 1 | sc-log append -q --mirror t
+	start reader sc-log read -q t --follow
+	wait_for lines reader.out 1
+	pairs 4 | sc-log append -q --mirror --sparse t
+	wait_for lines reader.out 2
+	[[ ! -s reader.err ]]
+	pairs 7 | sc-log append -q --mirror t
+	wait_for has reader.err '5 to 6'
+}
+
+@test "--quiet reports the gap of a restore in a sparse copy" {
+	mkdir A
+	pairs 1 4 | sc-log append -q --mirror --sparse t
+	sc-seal -q t --force --archive A
+	rm -r t
+	sc-log restore -q t --archive A
+	pairs 2000000 2000005 | sc-log append -q --mirror --sparse t
+	sc-seal -q t --force --archive A
+	for copy in t A/t; do
+		run -0 sc-catchup -q $copy
+		[[ $output == *' 5 to 1999999'* && $output != *2000001* ]]
+	done
+}
+
+@test "an archive learns when --sparse begins and ends" {
+	mkdir A
+	pairs 1 | sc-log append -q --mirror t
+	start sealer sc-seal t --archive A --watch --ship 100ms
+	wait_for sc-catchup A/t
+	archived() { sc-catchup -q A/t >out 2>err && has out "[$1,"; }
+	pairs 4 | sc-log append -q --mirror --sparse t
+	wait_for archived 4
+	[[ ! -s err ]]
+	pairs 7 | sc-log append -q --mirror t
+	wait_for archived 7
+	has err '5 to 6'
+}

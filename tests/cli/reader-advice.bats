@@ -37,9 +37,10 @@ situations() {
 		all;aged;--last 1;0 3;never;
 		all;aged;--last 2;0 3;always;before offset 3 were removed and may match --last
 		ranged;aged;--since 2020-01-02;0 3;always;before offset 3 were removed and may match --since
-		all;prices;--last 4 -w '.p < 100';0 2 3 4;always;missing or mistyped*tonumber[?]
+		ranged;aged;--since '2020-01-02 00:00:01';0 3;never;
+		all;prices;--last 4 -w '.p < 100';0 2 3 4;loud;missing or mistyped*tonumber[?]
 		all;prices;--last 4 -w '(.p | tonumber?) < 100';0 3 4;never;
-		all;prices;--last 4 -w '.q > 100';0 4;always;quoted number*tonumber[?]
+		all;prices;--last 4 -w '.q > 100';0 4;loud;quoted number*tonumber[?]
 		all;prices;--last 1 -w '.p = 1';0 4;loud;has an assignment
 		all;prices;--last 1 -w '.p == 101';0;terminal;searched only the last 1 row*--reverse --count 1 --where
 		ranged;prices;--last 2 --to 2;0;range;--last counts from the end*--reverse --count 2 --to 2
@@ -130,4 +131,27 @@ check_reader() {
 	[[ $output == *'--last counts from the end'* ]]
 	run -0 script -qec "sc-sql prices --since 'yesterday 14:30' --until 14:35 'FROM log'" /dev/null </dev/null
 	[[ $output == *'means today'*'no rows in that range'* ]]
+}
+
+@test "an archive's expired rows are reported only if they are in the range" {
+	add aged 4 4
+	sc-seal -q aged --force --archive A --keep-rows 1
+	add aged 5 5
+	sc-seal -q aged --force --archive A --keep-rows 1 --keep-archive "$(($(date +%s) - $(date -d '2020-01-03 12:00' +%s)))s"
+	direct=$url
+	serve replayer --replay-archive aged
+	for reader in 'sc-catchup aged' 'sc-catchup A/aged' 'sc-log read aged --archive A' "sc-sub --until-end $url/aged" \
+		"sc-sub --until-end --catch-up --archive A $direct/aged"; do
+		[[ $($reader -q --since '2020-01-03 00:00:01' 2>&1) == $'[4,4]\n[5,5]' ]]
+		[[ $($reader -q --since 2020-01-03 2>&1) == *'before offset 4 were removed'* ]]
+	done
+}
+
+@test "a trim inside a journal records the age of its rows, and a backup keeps that" {
+	sc-log trim prices --before 3
+	sc-log backup prices copy
+	for log in prices copy; do
+		[[ -z $(sc-log read -q $log --since '2020-01-02 00:00:01' 2>&1 >/dev/null) ]]
+		[[ $(sc-log read -q $log --since 2020-01-02 2>&1) == *'were removed'* ]]
+	done
 }

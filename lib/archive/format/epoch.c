@@ -64,6 +64,7 @@ bool sc_archive_epoch_parse(const struct sc_json *root, struct sc_archive_epoch 
 	if (!sc_meta_text(root, "host", now->host, sizeof(now->host)))
 		snprintf(now->host, sizeof(now->host), "another machine");
 	sc_json_get_i64(root, "since_us", &now->since_us);
+	sc_json_get_i64(root, "floor_us", &now->floor_us);
 	return sc_meta_text(root, "stream_id", now->stream_id, sizeof(now->stream_id)) &&
 	       sc_meta_text(root, "owner", now->owner, sizeof(now->owner)) &&
 	       sc_json_get_u64(root, "epoch", &now->epoch) && now->epoch != 0 &&
@@ -81,6 +82,8 @@ void sc_archive_epoch_put(struct sc_jsonw *w, const struct sc_archive_epoch *now
 	sc_jsonw_time(sc_jsonw_newline(w), "since", now->since_us);
 	sc_jsonw_i64(sc_jsonw_newline(w), "since_us", now->since_us);
 	sc_jsonw_u64(sc_jsonw_newline(w), "floor", now->floor);
+	if (now->floor_us)
+		sc_jsonw_i64(sc_jsonw_newline(w), "floor_us", now->floor_us);
 	if (now->start)
 		sc_jsonw_u64(sc_jsonw_newline(w), "start", now->start);
 	if (now->named)

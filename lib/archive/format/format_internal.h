@@ -64,6 +64,7 @@ struct sc_archive_epoch {
 	char host[SC_ARCHIVE_HOST];
 	int64_t since_us;
 	uint64_t floor;           /* rows below are given up */
+	int64_t floor_us;         /* none of them is later; 0: not known */
 	uint64_t start;           /* the offset of the first row that it should have; 0: not recorded */
 	uint64_t named;           /* from that epoch on names say the epoch; 0: they never did */
 	uint64_t lowest;          /* what came before that epoch counts for nothing; 0: all counts */

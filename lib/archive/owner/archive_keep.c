@@ -246,9 +246,11 @@ static int raise_floor(void *arg, uint64_t floor, struct sc_err *err)
 	struct sc_archive_epoch now = archive->epoch;
 	const uint64_t former = now.floor;
 	size_t drop = sc_archive_item_of(archive, floor);
+	const struct sc_archive_item *newest = drop ? &archive->items[drop - 1] : NULL;
 	int rc;
 
 	now.floor = floor;
+	now.floor_us = newest && newest->last + 1 == floor ? newest->last_us : 0;
 	SC_EXPECT(sc_limits_are_fresh(e->options->limits));
 	rc = sc_archive_write_epoch(archiver, &now, err);
 	if (rc < 0 && sc_log_no_space(err) && (rc = make_space(e, floor, err)) == 0)

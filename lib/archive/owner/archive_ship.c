@@ -289,7 +289,8 @@ int sc_archive_ship(struct sc_archiver *archiver, const struct sc_archive_option
 	archiver->shipped_next = start;
 	if (start < state.next_offset && !archive->dry) { /* a schema must arrive before its rows */
 		rc = sc_log_reload(archive->log, err);
-		if (rc >= 0 && archiver->log_version != sc_archive_log_version(archive->log))
+		if (rc >= 0 && (archiver->log_version != sc_archive_log_version(archive->log) ||
+				archiver->sparse_from != sc_settings_of(archive->log)->sparse_from))
 			rc = sc_archive_put_log(archiver, true, err);
 	}
 	if (rc >= 0)

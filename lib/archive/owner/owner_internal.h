@@ -21,6 +21,7 @@ struct sc_archiver {
 	uint64_t shipped_next;    /* all rows below are there; 0: to be found out */
 	uint64_t sealed_seen;     /* all segments below this offset are held */
 	uint64_t log_version;     /* the archive's log.json has this one; 0: not checked yet */
+	uint64_t sparse_from; /* of the same log.json */
 	uint64_t disowned_next;   /* the end of the pieces that this handle's takeover discarded, or 0 */
 	uint64_t denied_next;     /* the log's sealed_next when the store last refused to delete pieces */
 	uint64_t foreseen_next;   /* in a dry run, rows below would be in segments */

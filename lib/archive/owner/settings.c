@@ -180,13 +180,16 @@ static int put_once(struct sc_archiver *archiver, bool write, struct sc_err *err
 int sc_archive_put_log(struct sc_archiver *archiver, bool write, struct sc_err *err)
 {
 	uint64_t version = sc_archive_log_version(archiver->archive.log);
+	uint64_t sparse_from = sc_settings_of(archiver->archive.log)->sparse_from;
 	int rc = SC_E_BUSY;
 
 	/* Whoever replaced it has usually taken the archive over, which the next attempt reports. */
 	for (int i = 0; i < ATTEMPTS && rc == SC_E_BUSY; i++)
 		rc = put_once(archiver, write, err);
-	if (rc == 0 && write)
+	if (rc == 0 && write) {
 		archiver->log_version = version;
+		archiver->sparse_from = sparse_from;
+	}
 	return rc;
 }
 

@@ -281,6 +281,7 @@ static int burn(struct sc_restore *r, struct sc_err *err)
 	const struct sc_log_point end = sc_build_end(r->build, &last);
 	uint64_t first = last + 1, next = pass_known(r, end.offset), jump;
 
+	r->settings->sparse_from = 0;         /* readers must not take this gap for a filter's */
 	if (next < r->settings->floor.offset) /* rows that were dropped unarchived, or lost */
 		next = r->settings->floor.offset;
 	for (size_t i = 0; i < now.burn_count; i++) {

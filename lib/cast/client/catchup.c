@@ -244,6 +244,7 @@ static int check_open(struct sc_catchup *c)
 	if (rc == 1) {
 		kept.stream_id = info.stream_id;
 		kept.extent = info.extent;
+		kept.sparse_from = info.sparse_from;
 		rc = sc_session_archive_begin(c->session, &kept, &err);
 	}
 	if (rc < 0 || sc_session_resume(c->session) < kept.extent.first ||

@@ -6,6 +6,7 @@
 
 #include "cast/client/start.h"
 #include "cast/client/subscription_internal.h"
+#include "cli/say.h"
 #include "pipe/protocol.h"
 #include "net/url.h"
 
@@ -32,13 +33,27 @@ static void on_ending(void *arg)
 	sc_pipe_close(&s->pipe);
 }
 
+/* The event without its message. */
+static void record_gap(struct subscription *s, const struct sc_gap *gap)
+{
+	char fields[80];
+	struct sc_jsonw w = sc_jsonw_fixed(fields, sizeof(fields));
+
+	sc_jsonw_u64(&w, "first", gap->first);
+	sc_jsonw_u64(&w, "last", gap->last);
+	sc_events_loss(s->pipe.events, "gap", fields, NULL);
+}
+
 static void report_gap(struct subscription *s)
 {
 	struct sc_gap gap;
 
 	if (!sc_session_gap(s->session, &gap))
 		return;
-	sc_events_gap(s->pipe.events, gap.known, gap.first, gap.last);
+	if (gap.declared && !sc_says(SC_WARNING))
+		record_gap(s, &gap);
+	else
+		sc_events_gap(s->pipe.events, gap.known, gap.first, gap.last);
 	s->outages += !gap.known;
 }
 

@@ -82,6 +82,8 @@ int sc_greeting_build(const struct sc_greeting *g, struct sc_bytes *out)
 	/* Not under a name of the original's: its clients would open it as theirs. */
 	if (g->sc_archive.len)
 		sc_jsonw_span(&w, "sc_archive", g->sc_archive);
+	if (g->sc_sparse_from)
+		sc_jsonw_u64(&w, "sc_sparse_from", g->sc_sparse_from);
 	if (g->sc_archive_unknown)
 		sc_jsonw_bool(&w, "sc_archive_unknown", true);
 	if (g->publisher.len) {
@@ -203,6 +205,7 @@ int sc_greeting_parse(struct sc_span text, struct sc_bytes *store, struct sc_gre
 		g.archive = get_text(&log, "archive", store);
 	g.sc_archive = get_text(&value, "sc_archive", store);
 	sc_json_get_u64(&value, "sc_last", &g.sc_last);
+	sc_json_get_u64(&value, "sc_sparse_from", &g.sc_sparse_from);
 	g.sc_archive_unknown = sc_json_get_true(&value, "sc_archive_unknown");
 	g.sc_times = sc_json_get_true(&value, "sc_times");
 	sc_json_get_i64(&value, "sc_now", &g.sc_now_us);

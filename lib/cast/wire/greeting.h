@@ -40,6 +40,7 @@ struct sc_greeting {
 	struct sc_span metadata;    /* protocols 4 and 5: the URI of the stream's version hint */
 	struct sc_span sc_archive;  /* ours: URL of the log's archive; plain; empty = no key */
 	bool sc_archive_unknown;    /* ours: earlier rows may be in an archive (archive/compare/unknown.h) */
+	uint64_t sc_sparse_from;    /* ours: the offset gaps from here on are a filter's; 0 = no key */
 	uint64_t sc_last;           /* ours: offset of a row that the replay is certain to reach; 0 = no key */
 	/* ours, only on request: sc-wire(7), TIMES and LOOKUPS */
 	bool sc_times, has_older;

@@ -366,6 +366,8 @@ int sc_build_finish(struct sc_build *b, uint64_t next, struct sc_err *err)
 {
 	int rc = sweep_segments(b, err);
 
+	if (b->floor.offset > b->log.settings.floor.offset)
+		b->log.settings.floor_us = 0;
 	b->log.settings.floor = b->floor;
 	if (rc == 0)
 		rc = sc_build_end_journals(b, next, err);

@@ -204,7 +204,8 @@ static int check_offset(struct sc_intake *in, uint64_t offset, uint64_t number)
 		sc_intake_warn_line(
 			in, number,
 			"the source offset does not increase; such lines are skipped as "
-			"duplicates");
+			"duplicates; if a row gives several lines, use --pairs instead of "
+			"--source");
 	}
 	in->result->skipped++;
 	return 1;
@@ -656,6 +657,18 @@ static bool all_taken(const struct sc_intake *in)
 	return in->ended && in->at == in->raw.len && in->batches[in->fill].count == 0;
 }
 
+/* Only a mirror keeps the gaps of its input, which its readers then meet. */
+static int declare_gaps(struct sc_intake *in)
+{
+	bool waited = false;
+	int rc;
+
+	do
+		rc = sc_log_set_sparse(*in->log, in->o->sparse, in->err);
+	while (rc < 0 && sc_intake_wait_space(in->o, in->err, &waited));
+	return rc;
+}
+
 int sc_intake_run(struct sc_log **log, const struct sc_intake_options *options,
 		  struct sc_intake_result *ret_result, struct sc_err *err)
 {
@@ -667,6 +680,8 @@ int sc_intake_run(struct sc_log **log, const struct sc_intake_options *options,
 	memset(ret_result, 0, sizeof(*ret_result));
 	sc_err_clear(in.err);
 	rc = sc_intake_init(&in, readd_line);
+	if (rc == 0 && options->mirror)
+		rc = declare_gaps(&in);
 	while (rc == 0 && !in.ended_early && !all_taken(&in))
 		rc = step(&in);
 	rc = finish(&in, rc);

@@ -244,6 +244,7 @@ static int change_settings(struct sc_applier *a, struct sc_state *state, uint64_
 	if (state->rows == r->rows && state->next < r->next)
 		s->next = state->next = r->next;
 	s->retired = r->settings.retired;
+	s->sparse_from = r->settings.sparse_from;
 	s->replica.revision = r->number;
 	return 1;
 }

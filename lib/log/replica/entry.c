@@ -191,6 +191,7 @@ int sc_revision_put(struct sc_bytes *out, const struct sc_settings *settings,
 
 	/* These differ from replica to replica. */
 	shared.floor = (struct sc_floor){ .offset = 1 };
+	shared.floor_us = 0;
 	shared.network_ok = false;
 	shared.holes.count = 0;
 	shared.replica.store[0] = 0;
