@@ -54,6 +54,12 @@ is_reported() { grep -q 'standard output was deleted' "$1.err"; }
 	[[ ! -s errors ]]
 }
 
+@test "a deleted file of refused lines is created again" {
+	feed() { echo first && wait_for test -s bad && gzip bad && echo second; }
+	run -1 sc-log append t --skip-bad bad < <(feed)
+	[[ $(zcat bad.gz) == first && $(<bad) == second ]]
+}
+
 @test "a run that cannot write its cursor delivers nothing, and succeeds if it has no rows" {
 	serve server t
 	unwritable() { ulimit -f 0 && "$@"; }

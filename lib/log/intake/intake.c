@@ -2,12 +2,15 @@
 #include "log/intake/intake.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <stdio.h>
 #include <unistd.h>
 
 #include "base/clock.h"
 #include "base/file.h"
+#include "base/owner.h"
+#include "base/sync.h"
 #include "cli/append.h"
 #include "cli/meter.h"
 #include "json/line.h"
@@ -36,9 +39,27 @@ void sc_intake_warn_line(const struct sc_intake *in, uint64_t number, const char
 	in->o->warn(&warning);
 }
 
+/* As after a rotation. The descriptor keeps its number, because the committing thread syncs it. */
+static int recreate_bad(struct sc_intake *in)
+{
+	int fd = sc_owner_append(in->o->bad_name, O_WRONLY), rc = 0;
+
+	if (fd < 0 || sc_sync_output(fd, &(bool){ false }) < 0 ||
+	    dup3(fd, in->o->bad_fd, O_CLOEXEC) < 0) {
+		sc_err_sys(in->err, SC_E_CANTCREAT, errno, "cannot recreate the deleted");
+		rc = sc_err_on(in->err, "file", in->o->bad_name);
+	}
+	sc_close(&fd);
+	return rc;
+}
+
 /* In one write, which is undone if it fails: the next refused line must not continue a part of this one. */
 static int write_bad(struct sc_intake *in, struct sc_span text, bool ends)
 {
+	const int rc = sc_file_is_named(in->o->bad_fd) ? 0 : recreate_bad(in);
+
+	if (rc < 0)
+		return rc;
 	sc_bytes_clear(&in->wrapped);
 	if (SC_BYTES_JOIN(&in->wrapped, text, ends ? SC_SPAN("\n") : SC_SPAN("")) < 0)
 		return sc_err_nomem(in->err, "cannot keep a refused line");
