@@ -223,6 +223,17 @@ static void finish_seek(struct sc_catchup *c, const struct sc_feed_info *info)
 	finish(c, rc < 0 ? &err : NULL);
 }
 
+/* The gaps of a mirror's archive may be rows that the server's log had. */
+static void share_sparse_from(struct sc_catchup *c, const struct sc_session_kept *kept,
+			      uint64_t sparse_from)
+{
+	struct sc_err ignored;
+	const bool is_same_log = sc_session_archive_check(c->session, kept, &ignored) == 0;
+
+	if (c->o.sparse_from)
+		*c->o.sparse_from = is_same_log ? sparse_from : 0;
+}
+
 /* 1: the archive is open, and has what is wanted; 0: not yet, or not at all. */
 static int check_open(struct sc_catchup *c)
 {
@@ -244,7 +255,7 @@ static int check_open(struct sc_catchup *c)
 	if (rc == 1) {
 		kept.stream_id = info.stream_id;
 		kept.extent = info.extent;
-		kept.sparse_from = info.sparse_from;
+		share_sparse_from(c, &kept, info.sparse_from);
 		rc = sc_session_archive_begin(c->session, &kept, &err);
 	}
 	if (rc < 0 || sc_session_resume(c->session) < kept.extent.first ||

@@ -34,6 +34,7 @@ struct sc_catchup_options {
 	/* The result of sc_catchup_seek; `done` follows. */
 	void (*found)(void *arg, const struct sc_feed_info *archive);
 	void *arg;
+	uint64_t *sparse_from; /* or NULL; set to the archive's before its first row */
 };
 
 int sc_catchup_new(struct sc_loop *loop, const struct sc_catchup_options *options,

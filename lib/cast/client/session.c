@@ -20,8 +20,7 @@ struct sc_session {
 	struct sc_bytes query; /* '?' and its query without an offset; may be empty */
 	bool has_next;         /* next: where to resume, 0 = earliest */
 	uint64_t next;
-	uint64_t reread_end;  /* gaps up to this offset do not count */
-	uint64_t sparse_from; /* of the server or archive that the rows come from */
+	uint64_t reread_end; /* gaps up to this offset do not count */
 	bool explicit_start;
 	uint64_t rows;
 	bool past; /* a row beyond the range came: it is complete */
@@ -235,7 +234,6 @@ static int parse_greeting(struct sc_session *s, struct sc_span message, bool bin
 									 : UINT64_MAX;
 	s->end_is_current = true;
 	s->end_is_wanted = false;
-	s->sparse_from = s->greeting.sc_sparse_from;
 	s->sc_archive = s->greeting.sc_archive.len != 0;
 	at = s->sc_archive ? s->greeting.sc_archive : s->greeting.archive;
 	if (at.len && !memchr(at.data, 0, at.len)) {
@@ -264,7 +262,7 @@ static int take_greeting(struct sc_session *s, struct sc_span message, bool bina
 	s->may_rewind = s->has_next && next == 0 && (!s->explicit_start || s->o.whole_history);
 	if (!s->greeting.durable && s->ever_greeted) { /* what was sent meanwhile is gone */
 		s->has_gap = true;
-		s->gap = (struct sc_gap){ .known = false };
+		s->gap = (struct sc_gap){ false, 0, 0 };
 	}
 	if (s->greeting.durable && s->greeting.has_end) {
 		if (!s->has_next) { /* live: what comes from here on must not be missed by a reconnect */
@@ -293,9 +291,7 @@ static int note_gap(struct sc_session *s, uint64_t offset, struct sc_err *err)
 		return sc_err_next(err, "the server repeats rows: report it to its operator");
 	}
 	s->has_gap = true;
-	s->gap = (struct sc_gap){ .known = true,
-				  .first = MAX(s->next, s->reread_end),
-				  .last = offset - 1 };
+	s->gap = (struct sc_gap){ true, MAX(s->next, s->reread_end), offset - 1 };
 	if (!s->o.contiguous)
 		return 0;
 	sc_err_set(err, SC_E_PROTOCOL, "cannot continue", "received offset %llu, expected %llu",
@@ -403,7 +399,6 @@ bool sc_session_gap(struct sc_session *s, struct sc_gap *ret_gap)
 		return false;
 	s->has_gap = false;
 	*ret_gap = s->gap;
-	ret_gap->declared = s->gap.known && s->sparse_from && s->gap.first >= s->sparse_from;
 	return true;
 }
 
@@ -650,7 +645,6 @@ int sc_session_archive_begin(struct sc_session *s, const struct sc_session_kept 
 	if (!s->stream_id.len && !kept->trusted && id.len &&
 	    sc_bytes_put(&s->stream_id, id.data, id.len) < 0)
 		return sc_err_nomem(err, "cannot catch up");
-	s->sparse_from = other ? 0 : kept->sparse_from;
 	s->nothing_older = !s->next && s->rewound_from &&
 			   (kept->extent.first >= kept->extent.next ||
 			    kept->extent.first >= s->rewound_from);

@@ -66,7 +66,6 @@ enum sc_session_verdict {
 struct sc_gap {              /* rows that did not come, or that are not known to have come */
 	bool known;              /* first and last say which; else rows without offsets, or of unknown number */
 	uint64_t first, last;
-	bool declared;           /* it is one of a sparse copy, and so no loss */
 };
 
 struct sc_session;
@@ -123,7 +122,6 @@ struct sc_session_kept {
 	const char *archive;     /* its URL, for words */
 	const char *stream_id;
 	struct sc_extent extent; /* surveyed for sc_session_resume */
-	uint64_t sparse_from;    /* as in a greeting */
 	bool trusted;            /* the user named it: it may be another log's, say a mirror's */
 };
 /* SC_E_CONFIG if the archive belongs to another log; 1 if it does but is trusted. */

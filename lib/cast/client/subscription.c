@@ -47,10 +47,12 @@ static void record_gap(struct subscription *s, const struct sc_gap *gap)
 static void report_gap(struct subscription *s)
 {
 	struct sc_gap gap;
+	bool is_declared;
 
 	if (!sc_session_gap(s->session, &gap))
 		return;
-	if (gap.declared && !sc_says(SC_WARNING))
+	is_declared = gap.known && s->sparse_from && gap.first >= s->sparse_from;
+	if (is_declared && !sc_says(SC_WARNING))
 		record_gap(s, &gap);
 	else
 		sc_events_gap(s->pipe.events, gap.known, gap.first, gap.last);
@@ -187,6 +189,7 @@ static int check_greeting(void *arg, const struct sc_greeting *g, struct sc_err 
 		sc_start_explain(&start, g);
 	if (g->schema.len && !sc_session_rows(s->session))
 		sc_rows_ignore_nulls(sc_delivery_rows(s->delivery));
+	s->sparse_from = g->sc_sparse_from;
 	sc_reporter_greeted(&s->reporter, g);
 	sc_delivery_set_end(s->delivery, g->has_end ? g->end_offset : 0, g->sc_now_us);
 	return 0;
@@ -666,6 +669,7 @@ static int set_up_catchup(struct subscription *s, struct sc_err *err)
 		.batch = on_batch,
 		.done = on_caught_up,
 		.found = on_found,
+		.sparse_from = &s->sparse_from,
 		.arg = s,
 	};
 

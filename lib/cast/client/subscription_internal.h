@@ -45,6 +45,7 @@ struct subscription {
 	bool answered;    /* a connection was greeted or has ended */
 	bool served;      /* a greeting, or another valid reply, has come */
 	bool exhausted;   /* the server has no more rows below the end */
+	uint64_t sparse_from; /* of the server or archive that the rows come from; see struct sc_greeting */
 	uint64_t outages; /* reconnections to a stream without a log */
 };
 
