@@ -161,6 +161,7 @@ static const char *printing_option(const struct opts *o)
 {
 	return o->rows.payload            ? "payload"
 	       : o->rows.times            ? "times"
+	       : o->rows.outages          ? "outages"
 	       : o->rows.where            ? "where"
 	       : o->rows.unique           ? "unique"
 	       : o->rows.latest           ? "latest"
@@ -246,6 +247,8 @@ static int check(const struct opts *o, char *const *operands, struct sc_err *err
 			   ascending_option(o));
 		return sc_err_next(err, "omit it or --reverse");
 	}
+	if (o->reverse && sc_selection_check_outages(&o->rows, true, "--reverse", err) < 0)
+		return SC_E_USAGE;
 	if (o->names && o->rows.payload)
 		return sc_err_set(err, SC_E_USAGE, TRIED,
 				  "--names and --payload exclude each other");

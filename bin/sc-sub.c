@@ -188,6 +188,8 @@ static int check(const struct opts *o, struct sc_err *err)
 
 	if (rc == 0)
 		rc = sc_consumer_check(&o->consumer, err);
+	if (rc == 0)
+		rc = sc_selection_check_outages(&o->rows, o->consumer.exec.command, NULL, err);
 	if (rc < 0)
 		return rc;
 	if (o->has_after && o->after == UINT64_MAX)
@@ -218,6 +220,9 @@ static void warn_unused(const struct opts *o, bool durable)
 		sc_say(SC_WARNING, "--catch-up-rounds has no effect without --catch-up");
 	if (o->net.tries > 0 && o->consumer.exec.command && !o->consumer.exec.retries)
 		sc_say(SC_NOTICE, "--retry is for connections; --exec-retries retries the command");
+	if (o->rows.outages && durable)
+		sc_say(SC_WARNING,
+		       "--outages has no effect: a Durable Streams server does not offer outages");
 	if (o->live != SC_DS_LONG_POLL && !durable)
 		sc_say(SC_WARNING, "--live has no effect without a Durable Streams server");
 }
@@ -249,7 +254,7 @@ static void fill(const struct opts *o, const struct sc_urls *urls,
 				  .unique = o->rows.unique, .within_ms = o->rows.within_ms,
 				  .payload = o->rows.payload, .times = o->rows.times },
 			.exec = o->consumer.exec, .ack_fd = sc_consumer_ack_fd(&o->consumer),
-			.fd = STDOUT_FILENO, .idle_ms = o->idle_ms,
+			.fd = STDOUT_FILENO, .idle_ms = o->idle_ms, .outages = o->rows.outages,
 			.latest = o->rows.latest, .speed = o->rows.speed, .count = (uint64_t)o->rows.count,
 		},
 		.events = { .fd = o->events, .say = sc_say_fields },

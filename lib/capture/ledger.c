@@ -330,6 +330,7 @@ static struct sc_outage revised(struct sc_outage outage, const struct sc_outage 
 		outage.connected_us = outage.ended_us;
 	outage.ended_us = MAX(outage.ended_us, change->ended_us);
 	outage.last_offset = outage.next_offset;
+	outage.revised_offset = change->next_offset;
 	return outage;
 }
 

@@ -10,6 +10,7 @@
 #include "base/file.h"
 #include "base/thread.h"
 #include "history/feed_internal.h"
+#include "log/report/outages.h"
 
 #define TRIED "cannot read an archive"
 
@@ -89,6 +90,8 @@ int sc_feed_open(struct sc_feed_pool *pool, const struct sc_feed_request *reques
 	feed->optional = request->optional;
 	feed->skip.ahead = request->parallel ? &feed->ahead : NULL;
 	feed->survey = !request->log && !request->age_ms;
+	if (request->outages)
+		feed->outages = SC_OUTAGES_TEXT;
 	if (request->seek)
 		feed->seek = *request->seek;
 	feed->since_us = sc_mono_us() - request->age_ms * 1000;

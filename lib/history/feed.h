@@ -55,6 +55,7 @@ struct sc_feed_request {
 	const struct sc_log *log; /* read only what this log lacks (sc_history_share); NULL: all */
 	bool optional;            /* with a log: if there is no archive at URL, the log is all there is */
 	bool parallel;            /* decode frames on all cores, which a server needs for other work */
+	bool outages;             /* also fetch the archive's record of them */
 	uint64_t from;            /* 0: the earliest */
 	const struct sc_feed_seek *seek; /* not NULL: read no rows, only report this one as `start` */
 	int64_t age_ms;           /* a listing of the archive may be so much older than the request */
@@ -72,6 +73,7 @@ struct sc_feed_info {
 	struct sc_extent extent;  /* surveyed for FROM, unless there is a log, a seek or an age */
 	uint64_t last_offset;     /* of the last row held; 0 when none is */
 	uint64_t start;           /* FROM; for 0, the earliest */
+	struct sc_span outages;   /* if requested; the feed owns it */
 	bool is_uncounted;        /* a seek by row has found no count to go by */
 	bool excludes_expired;    /* a seek by time is known to match no row before the archive's first */
 	uint64_t sparse_from;     /* as in struct sc_settings */

@@ -67,6 +67,7 @@ struct sc_feed {
 	uint64_t at; /* the thread's: the next row */
 	struct sc_feed_seek seek; /* determines `at`, unless it is zero */
 	bool optional, survey, started;
+	struct sc_bytes outages; /* its maximum is 0 unless they were requested */
 	struct sc_ahead ahead;
 	struct sc_segment_skip skip; /* passes `ahead` to the reader */
 	struct sc_feed_worker *worker; /* whose handle it is; changed with the lock */

@@ -124,6 +124,7 @@ void sc_feed_destroy(struct sc_feed *feed)
 	sc_feed_place_done(&feed->place);
 	sc_bytes_done(&feed->front.text);
 	sc_bytes_done(&feed->back.text);
+	sc_bytes_done(&feed->outages);
 	free(feed);
 }
 
@@ -309,6 +310,9 @@ static int describe(struct sc_feed *feed, struct sc_feed_info *info, struct sc_e
 		rc = search(feed, archive, info, err);
 	else if (feed->at && feed->survey)
 		rc = sc_history_survey(archive, feed->at, &info->extent, err);
+	if (rc >= 0 && feed->outages.max)
+		rc = sc_archive_outages_get(archive, &feed->outages, err);
+	info->outages = sc_bytes_span(&feed->outages);
 	state = sc_archive_state(archive);
 	info->extent.first = state.first_offset;
 	info->extent.next = state.next_offset;

@@ -1,14 +1,20 @@
 /* history/outages.c: see history/outages.h. */
 #include "history/outages.h"
 
+#include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/param.h>
 #include <unistd.h>
 
+#include "base/clock.h"
+#include "base/sys.h"
 #include "cli/say.h"
 #include "history/history_internal.h"
 #include "history/source.h"
 #include "log/report/outages.h"
+
+#define MAY_BE_MISSING "messages may be missing"
 
 /* A replica that was created later than its log has only the later ones itself. */
 static bool needs_archive(const struct sc_history *h)
@@ -36,6 +42,69 @@ int sc_history_outages(struct sc_history *h, struct sc_bytes *lines, struct sc_e
 	return rc < 0 ? rc : read_lines(h, lines, err);
 }
 
+/* RC is the result of reading LINES. Rows must not pass an outage that the user asked for. */
+static int enqueue(struct sc_source *s, int rc, struct sc_bytes *lines, struct sc_err *err)
+{
+	if (rc == 0)
+		rc = sc_outage_queue_add(&s->outages->queue, sc_bytes_span(lines), err);
+	sc_bytes_done(lines);
+	if (rc == 0 || (rc < 0 && s->o->rows->outages))
+		return rc;
+	if (rc > 0)
+		sc_outages_describe_damage(sc_history_name(s->history), err);
+	if (!s->outages->has_warned)
+		s->o->warn(err);
+	s->outages->has_warned = true;
+	sc_err_clear(err);
+	return 0;
+}
+
+int sc_source_update_outages(struct sc_source *s, struct sc_err *err)
+{
+	const struct sc_range *range = &s->o->rows->range;
+	struct sc_bytes lines = SC_OUTAGES_TEXT;
+
+	/* The source skips such rows while --since is in the future. */
+	if (s->run.rows && !s->window && range->since_given && s->run.appended_us < range->since_us)
+		s->outages->queue.start = s->run.last + 1;
+	return enqueue(s, sc_outage_tail_read(&s->outages->tail, s->history->log, &lines, err),
+		       &lines, err);
+}
+
+int sc_source_open_outages(struct sc_source *s, struct sc_err *err)
+{
+	const bool warns = s->o->follow && sc_outages_are_reported(s->o->contiguous);
+	struct sc_bytes lines = SC_OUTAGES_TEXT;
+	struct sc_history *h = s->history;
+	int rc = 0;
+
+	if (s->o->fill || !(s->o->rows->outages || warns))
+		return 0;
+	s->outages = sc_calloc(1, sizeof(*s->outages));
+	if (!s->outages)
+		return sc_err_nomem(err, "cannot read the outages");
+	s->outages->queue.start = MAX(s->from, 1);
+	s->outages->queue.is_explicit = s->o->has_explicit_start;
+	if (h->archive && needs_archive(h))
+		rc = enqueue(s, sc_archive_outages_get(h->archive, &lines, err), &lines, err);
+	if (rc == 0 && h->log)
+		rc = sc_source_update_outages(s, err);
+	if (rc == 0 && s->o->rows->outages && !s->outages->queue.has_record &&
+	    !s->outages->has_warned)
+		sc_say(SC_WARNING, SC_OUTAGES_NO_RECORD);
+	return rc;
+}
+
+void sc_source_close_outages(struct sc_source *s)
+{
+	if (!s->outages)
+		return;
+	sc_outage_queue_done(&s->outages->queue);
+	sc_outage_tail_done(&s->outages->tail);
+	free(s->outages);
+	s->outages = NULL;
+}
+
 static bool ends_after_start(const struct sc_outage *o, const struct sc_source *s, bool continues)
 {
 	const struct sc_range *range = &s->o->rows->range;
@@ -48,33 +117,68 @@ static bool ends_after_start(const struct sc_outage *o, const struct sc_source *
 	return continues;
 }
 
-static bool begins_before_end(const struct sc_outage *o, const struct sc_source *s)
+int64_t sc_source_until_us(const struct sc_source *s)
 {
 	const struct sc_range *range = &s->o->rows->range;
 	const bool ends_at_offset = range->to_given && s->end > range->to;
 
-	if (o->next_offset < MIN(s->gaps.next, s->end)) /* the row after it was read */
-		return true;
-	return s->done && range->until_given && !ends_at_offset && o->began_us < range->until_us;
+	return s->done && range->until_given && !ends_at_offset ? range->until_us : 0;
 }
 
-static void warn_of_counts(const struct sc_source *s, size_t gaps, size_t outages,
-			   size_t unconfirmed)
+static bool begins_before_end(const struct sc_outage *o, const struct sc_source *s)
+{
+	if (o->next_offset < MIN(s->gaps.next, s->end)) /* the row after it was read */
+		return true;
+	return o->began_us < sc_source_until_us(s);
+}
+
+bool sc_outages_are_reported(bool contiguous)
+{
+	return contiguous || sc_says(SC_INFO) || isatty(STDERR_FILENO);
+}
+
+void sc_outage_describe(const struct sc_outage *o, const char *name, struct sc_err *warning)
+{
+	const char *what = o->resumed ? "an unconfirmed replay" : "an outage";
+	char began[SC_TIME_TEXT], ended[SC_TIME_TEXT];
+
+	sc_time_text(o->began_us, began);
+	sc_time_text(o->ended_us, ended);
+	sc_err_set(warning, SC_E_REFUSED, MAY_BE_MISSING,
+		   "its capture recorded %s before offset %" PRIu64 ", from %s to %s",
+		   sc_outage_is_gap(o) ? "a gap" : what, o->next_offset, began, ended);
+	sc_err_on(warning, "from log", name);
+	sc_err_field_str(warning, "kind", o->kind);
+	sc_err_field_str(warning, "began", began);
+	sc_err_field_str(warning, "ended", ended);
+	sc_err_field_u64(warning, "next_offset", o->next_offset);
+}
+
+bool sc_outages_describe_counts(const struct sc_outage_counts *c, const char *name,
+				struct sc_err *warning)
+{
+	char replays[80] = "";
+
+	if (c->unconfirmed)
+		snprintf(replays, sizeof(replays), ", and %zu unconfirmed replay%s", c->unconfirmed,
+			 c->unconfirmed == 1 ? "" : "s");
+	sc_err_set(warning, SC_E_REFUSED, MAY_BE_MISSING,
+		   "its capture recorded %zu gap%s and %zu outage%s in this range%s", c->gaps,
+		   c->gaps == 1 ? "" : "s", c->outages, c->outages == 1 ? "" : "s", replays);
+	sc_err_on(warning, "from log", name);
+	sc_err_field_u64(warning, "gaps", c->gaps);
+	sc_err_field_u64(warning, "outages", c->outages);
+	sc_err_field_u64(warning, "unconfirmed", c->unconfirmed);
+	return c->gaps || c->outages || c->unconfirmed;
+}
+
+static void warn_of_counts(const struct sc_source *s, const struct sc_outage_counts *counts)
 {
 	const char *place = sc_history_name(s->history);
-	char replays[80] = "";
 	struct sc_err warning;
 
-	if (unconfirmed)
-		snprintf(replays, sizeof(replays), ", and %zu unconfirmed replay%s", unconfirmed,
-			 unconfirmed == 1 ? "" : "s");
-	sc_err_set(&warning, SC_E_REFUSED, "messages may be missing",
-		   "its capture recorded %zu gap%s and %zu outage%s in this range%s", gaps,
-		   gaps == 1 ? "" : "s", outages, outages == 1 ? "" : "s", replays);
-	sc_err_on(&warning, "from log", place);
-	sc_err_field_u64(&warning, "gaps", gaps);
-	sc_err_field_u64(&warning, "outages", outages);
-	sc_err_field_u64(&warning, "unconfirmed", unconfirmed);
+	if (!sc_outages_describe_counts(counts, place, &warning))
+		return;
 	if (s->history->log)
 		sc_err_next(&warning, "list them with: sc-log info %s", SC_WORD(place));
 	else
@@ -88,7 +192,7 @@ static void warn_of_counts(const struct sc_source *s, size_t gaps, size_t outage
 static void warn_of_source(const struct sc_source *s, bool continues)
 {
 	struct sc_bytes lines = SC_OUTAGES_TEXT;
-	size_t gaps = 0, outages = 0, unconfirmed = 0;
+	struct sc_outage_counts counts = { 0 };
 	struct sc_outage o;
 	struct sc_err err;
 
@@ -98,23 +202,16 @@ static void warn_of_source(const struct sc_source *s, bool continues)
 		const bool is_inside = ends_after_start(&o, s, continues) &&
 				       begins_before_end(&o, s);
 
-		if (!is_inside || o.confirmed || sc_outage_precedes_log(&o))
-			continue;
-		if (sc_outage_is_gap(&o))
-			gaps++;
-		else if (o.resumed)
-			unconfirmed++;
-		else
-			outages++;
+		if (is_inside && !o.confirmed && !sc_outage_precedes_log(&o))
+			sc_outage_count(&counts, &o);
 	}
 	sc_bytes_done(&lines);
-	if (gaps || outages || unconfirmed)
-		warn_of_counts(s, gaps, outages, unconfirmed);
+	warn_of_counts(s, &counts);
 }
 
 void sc_history_warn_of_outages(const struct sc_replay *replay, bool continues)
 {
-	if (!replay->contiguous && !sc_says(SC_INFO) && !isatty(STDERR_FILENO))
+	if (!sc_outages_are_reported(replay->contiguous))
 		return;
 	for (size_t i = 0; i < replay->count; i++)
 		warn_of_source(&replay->sources[i], continues);

@@ -13,11 +13,13 @@
 #include "cli/say.h"
 #include "history/fill.h"
 #include "history/latest.h"
+#include "history/outages.h"
 #include "history/pace.h"
 #include "history/reverse.h"
 #include "history/source.h"
 #include "history/unique.h"
 #include "json/line.h"
+#include "log/report/outage_line.h"
 
 #define BUFFER (256u << 10)
 #define BUFFER_MAX (SC_MESSAGE_MAX + (1u << 20))
@@ -139,6 +141,56 @@ static int print(struct printer *p, struct sc_span lines, uint64_t offset, struc
 	return p->out.len >= BUFFER ? flush(p, err) : 0;
 }
 
+static int print_outage(struct printer *p, const struct sc_outage *outage, struct sc_err *err)
+{
+	const struct sc_replay_consumer *consumer = p->o->consumer;
+
+	p->line.len = 0;
+	if (sc_outage_line_put(outage, &p->line) < 0)
+		return sc_err_nomem(err, "cannot print");
+	return consumer ? consumer->put_outage(consumer->arg, sc_bytes_span(&p->line), err)
+			: print(p, sc_bytes_span(&p->line), 0, err);
+}
+
+/* Prints or reports the outages of S before the row at OFFSET; see sc_outage_queue_take. */
+static int pass_outages(struct printer *p, const struct sc_source *s, uint64_t offset,
+			int64_t until_us, struct sc_err *err)
+{
+	const struct sc_outage *outage;
+	struct sc_err warning;
+	int rc = 0;
+
+	while (rc == 0 && s->outages && !s->window &&
+	       (outage = sc_outage_queue_take(&s->outages->queue, offset, until_us))) {
+		if (p->o->follow && sc_outages_are_reported(p->o->contiguous)) {
+			sc_outage_describe(outage, sc_history_name(s->history), &warning);
+			p->o->warn(&warning);
+		}
+		if (p->o->rows->outages)
+			rc = print_outage(p, outage, err);
+	}
+	return rc;
+}
+
+/* Prints the run of S unchanged, but for the outages in it. */
+static int print_run(struct printer *p, const struct sc_source *s, struct sc_err *err)
+{
+	struct sc_span rest = s->run.lines;
+	uint64_t due;
+	int rc = 0;
+
+	while (rc == 0 && s->outages &&
+	       (due = sc_outage_queue_due(&s->outages->queue)) <= s->run.last) {
+		const size_t before = sc_run_bytes_before(rest, due);
+
+		rc = print(p, sc_span(rest.data, before), 0, err);
+		rest = sc_span_skip(rest, before);
+		if (rc == 0)
+			rc = pass_outages(p, s, sc_line_offset(rest), 0, err);
+	}
+	return rc < 0 ? rc : print(p, rest, s->run.last, err);
+}
+
 /* Writes what is buffered or, if nothing is, waits for a commit, a stop or the reader's exit. */
 static int idle(struct printer *p, int64_t wait_us, struct sc_err *err)
 {
@@ -189,11 +241,21 @@ static int release(struct printer *p, struct sc_err *err)
 	return rc;
 }
 
+static uint64_t last_passed(const struct sc_source *s)
+{
+	return MAX(s->row.offset, MAX(s->from, 1) - 1);
+}
+
 /* Tells a consumer that no more rows of S come up to its current one. A cursor waits for held rows. */
 static int report_position(struct printer *p, const struct sc_source *s, struct sc_err *err)
 {
-	if (!p->o->consumer || !running(p))
+	int rc;
+
+	if (!running(p))
 		return 0;
+	rc = pass_outages(p, s, last_passed(s), p->o->has_cursor ? 0 : sc_source_until_us(s), err);
+	if (rc < 0 || !p->o->consumer)
+		return rc;
 	return print(p, SC_SPAN(""), p->holding || s->window ? 0 : s->row.offset, err);
 }
 
@@ -237,6 +299,8 @@ static int take_row(struct printer *p, const struct sc_source *s, struct sc_err 
 		return 0;
 	if (rc < 0)
 		return sc_source_explain(s, true, rc, err);
+	if (s->outages && pass_outages(p, s, s->row.offset, 0, err) < 0)
+		return err->code;
 	p->line.len = 0;
 	if (format(p, s, to) < 0)
 		return sc_err_nomem(err, "cannot print");
@@ -264,6 +328,10 @@ static int read_run(struct printer *p, struct sc_source *s, struct sc_err *err)
 
 	if (rc == 0)
 		rc = is_at_horizon(s) ? 1 : sc_source_read(s, err);
+	if (rc >= 0 && s->outages && p->o->follow && sc_source_update_outages(s, err) < 0)
+		return err->code;
+	if (rc == 1 && pass_outages(p, s, last_passed(s), 0, err) < 0)
+		return err->code;
 	if (rc == 1 && follows_several(p->o))
 		return sc_followers_suspend(p->o->follow, s, err);
 	if (rc == 0 && s->run.rows)
@@ -277,7 +345,8 @@ static int read_run(struct printer *p, struct sc_source *s, struct sc_err *err)
 		return rc;
 	s->rest.len = 0;
 	p->left -= s->run.rows;
-	return print(p, s->run.lines, s->run.last, err);
+	s->row.offset = s->run.last;
+	return print_run(p, s, err);
 }
 
 /* Moves S to its next row, and to that row's place in the merge. */
@@ -547,6 +616,8 @@ int sc_replay_run(struct sc_replay *o, struct sc_err *err)
 	sc_latest_init(&p.latest, o->latest);
 	for (size_t i = 0; rc == 0 && i < o->count; i++)
 		rc = sc_source_init(&o->sources[i], err);
+	for (size_t i = 0; rc == 0 && i < o->count; i++)
+		rc = sc_source_open_outages(&o->sources[i], err);
 	if (rc == 0 && o->time_from)
 		warn_of_times(o);
 	report_path(o, "--where", o->where);
@@ -562,8 +633,10 @@ int sc_replay_run(struct sc_replay *o, struct sc_err *err)
 	else if (rc == 0)
 		rc = o->reverse ? print_reversed(&p, err) : merge(&p, err);
 	o->printed = wanted - p.left;
-	for (size_t i = 0; i < o->count; i++)
+	for (size_t i = 0; i < o->count; i++) {
+		sc_source_close_outages(&o->sources[i]);
 		sc_source_done(&o->sources[i]);
+	}
 	flushed = flush(&p, rc == 0 ? err : NULL); /* these rows are correct whatever follows */
 	report_totals(&p);
 	sc_latest_done(&p.latest);

@@ -18,6 +18,7 @@
 struct sc_replay_consumer {
 	/* The row at OFFSET (0 in a merge), or with an empty LINE: no more rows up to OFFSET. */
 	int (*put)(void *arg, struct sc_span line, uint64_t offset, struct sc_err *err);
+	int (*put_outage)(void *arg, struct sc_span line, struct sc_err *err);
 	/* Returns when FD (may be -1) is readable, at a stop, after WAIT_US, or earlier. */
 	int (*wait)(void *arg, int fd, int64_t wait_us, struct sc_err *err);
 	void *arg;
@@ -35,6 +36,8 @@ struct sc_replay {
 	bool reverse;                 /* newest first; see history/reverse.h */
 	struct sc_fill *fill;         /* adds rows to the only source (history/fill.h); may be NULL */
 	bool shares_terminal;         /* with the progress line, which is erased for each write */
+	bool has_cursor;              /* a later run continues after the last row */
+	bool has_explicit_start;      /* the user gave the first offset */
 	bool from_end;                /* each source starts after its last row */
 	struct sc_followers *follow;  /* wait for more rows; may be NULL */
 	int out_fd;                   /* errors call it standard output */

@@ -13,3 +13,22 @@ int sc_selection_check(const struct sc_selection *s, const char *tried, struct s
 		return sc_err_set(err, SC_E_USAGE, tried, "--unique-within needs --unique");
 	return sc_range_check(&s->range, tried, err);
 }
+
+int sc_selection_check_outages(const struct sc_selection *s, bool has_command, const char *conflict,
+			       struct sc_err *err)
+{
+	static const char tried[] = "cannot use --outages";
+
+	if (s->outages && (s->latest || conflict)) {
+		sc_err_set(err, SC_E_USAGE, tried,
+			   "it needs the rows of one log in order, so it excludes %s",
+			   conflict ? conflict : "--latest");
+		return sc_err_next(err, "omit it, and list the outages with sc-log info");
+	}
+	if (s->outages && s->payload && !has_command) {
+		sc_err_set(err, SC_E_USAGE, tried,
+			   "with --payload, a message could pass for an outage");
+		return sc_err_next(err, "omit --payload, or add --exec");
+	}
+	return 0;
+}

@@ -24,7 +24,7 @@ struct sc_selection {
 	int64_t within_ms;
 	double speed;        /* for history/pace.h; 0: not given */
 	bool last_is_default; /* the user did not ask for that many rows */
-	bool within_given, payload, times;
+	bool within_given, payload, times, outages;
 };
 
 static inline bool sc_selection_is_from_earliest(const struct sc_selection *selection)
@@ -94,7 +94,9 @@ static inline bool sc_selection_is_from_earliest(const struct sc_selection *sele
 	  .help = "print messages without their offsets" }, \
 	{ .name = "times", .letter = 't', .kind = SC_OPT_FLAG, \
 	  .into = SC_SELECTION_AT(opts, member, times), \
-	  .help = "print [offset,time,msg], with the append time in microseconds since 1970" }
+	  .help = "print [offset,time,msg], with the append time in microseconds since 1970" }, \
+	{ .name = "outages", .kind = SC_OPT_FLAG, .into = SC_SELECTION_AT(opts, member, outages), \
+	  .help = "also deliver each outage of the log's capture, before the row that follows it" }
 
 #define SC_SPEED_OPTION(opts, member) \
 	{ .name = "speed", .kind = SC_OPT_FACTOR, .arg = "FACTOR", \
@@ -102,5 +104,8 @@ static inline bool sc_selection_is_from_earliest(const struct sc_selection *sele
 	  .help = "replay at FACTOR times the original rate, such as 1x or 10x" }
 
 int sc_selection_check(const struct sc_selection *selection, const char *tried, struct sc_err *err);
+/* HAS_COMMAND: the rows go to --exec. CONFLICT names something else that excludes --outages, or is NULL. */
+int sc_selection_check_outages(const struct sc_selection *selection, bool has_command, const char *conflict,
+			       struct sc_err *err);
 
 #endif

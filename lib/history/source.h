@@ -39,6 +39,7 @@ struct sc_source {
 	uint64_t skipped;           /* rows that the statistics excluded */
 	bool done, timed, window;   /* timed: `time_us` came from --time-from */
 	struct sc_gaps gaps;
+	struct sc_source_outages *outages; /* of history/outages.h, if the replay needs them; or NULL */
 	struct sc_prune prune;
 	struct sc_ahead ahead;
 	struct sc_bytes label;      /* `name` as a JSON string */

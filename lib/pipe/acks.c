@@ -52,7 +52,7 @@ static void finish(struct sc_acks *a, uint64_t offset)
 {
 	while (a->count && a->split[a->first].offset <= offset)
 		drop_first(a);
-	a->done = MAX(a->done, offset >= a->delivered ? a->passed : offset);
+	a->done = MAX(a->done, offset);
 }
 
 void sc_acks_expect(struct sc_acks *a, uint64_t offset, uint64_t lines)
@@ -70,7 +70,6 @@ void sc_acks_expect(struct sc_acks *a, uint64_t offset, uint64_t lines)
 	if (lines)
 		a->delivered = offset;
 	a->passed = offset;
-	finish(a, a->done);
 }
 
 static void count_ack(struct sc_acks *a, uint64_t offset)
@@ -214,8 +213,11 @@ void sc_acks_free(struct sc_acks *a)
 	free(a);
 }
 
-uint64_t sc_acks_done(const struct sc_acks *a)
+/* An outage among the rows without a line has been delivered once it was read. */
+uint64_t sc_acks_done(struct sc_acks *a)
 {
+	if (a->done < a->passed && sc_acks_idle(a) && sc_output_all_taken(a->output))
+		a->done = a->passed;
 	return a->done;
 }
 

@@ -28,7 +28,7 @@ void sc_acks_free(struct sc_acks *acks);
 void sc_acks_expect(struct sc_acks *acks, uint64_t offset, uint64_t lines);
 /* The consumer has left, which may finish an open row. */
 void sc_acks_end(struct sc_acks *acks);
-uint64_t sc_acks_done(const struct sc_acks *acks); /* the last finished offset, or 0 */
+uint64_t sc_acks_done(struct sc_acks *acks);       /* the last finished offset, or 0 */
 bool sc_acks_idle(const struct sc_acks *acks);     /* every row is finished */
 
 #endif

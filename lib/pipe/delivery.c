@@ -5,9 +5,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/file.h"
 #include "history/pace.h"
+#include "log/report/outage_line.h"
 #include "pipe/cursor_backup.h"
 #include "pipe/output.h"
 
@@ -32,6 +34,11 @@ struct sc_delivery {
 	struct sc_pace pace;
 	int64_t due_us;   /* of the last paced row */
 	int64_t clock_us; /* the rows' clock minus the monotonic one */
+	struct sc_outage_queue outages;
+	bool delivers_outages;
+	uint64_t
+		outages_offset; /* the arguments of sc_delivery_pass_outages, while rows are held */
+	int64_t outages_until_us;
 	uint64_t first_key;
 	uint64_t rejected; /* rows that the filter or the sink failed on */
 	bool failed;       /* the consumer */
@@ -83,6 +90,32 @@ bool sc_delivery_complete(const struct sc_delivery *d)
 	return d->count && d->lines >= d->count;
 }
 
+static int put_outage(struct sc_delivery *d, const struct sc_outage *outage, struct sc_err *err)
+{
+	struct sc_bytes line = SC_OUTAGES_TEXT;
+	int rc = sc_cursor_prepare(d->cursor, err);
+
+	if (rc == 0 && sc_outage_line_put(outage, &line) < 0)
+		rc = sc_err_nomem(err, "cannot buffer an outage");
+	if (rc == 0)
+		rc = sc_sink_put_outage(d->pipe->sink, sc_bytes_span(&line), err);
+	sc_bytes_done(&line);
+	return rc;
+}
+
+static int pass_outages(struct sc_delivery *d, uint64_t key, int64_t until_us, struct sc_err *err)
+{
+	const struct sc_outage *outage;
+	int rc = 0;
+
+	while (rc == 0 && (outage = sc_outage_queue_take(&d->outages, key, until_us))) {
+		d->hooks.outage(d->pipe, outage);
+		if (d->delivers_outages)
+			rc = put_outage(d, outage, err);
+	}
+	return rc;
+}
+
 /* Without text, the filter dropped the row, and it is finished with those before it. */
 static int put_text(struct sc_delivery *d, uint64_t key, struct sc_err *err)
 {
@@ -97,8 +130,10 @@ static int put_row(struct sc_delivery *d, const struct sc_data *row, uint64_t ke
 		   struct sc_err *err)
 {
 	struct sc_bytes *direct = sc_sink_buffer(d->pipe->sink);
-	int rc = sc_rows_lines(d->rows, row, direct ? direct : &d->text, &d->text_lines, err);
+	int rc = pass_outages(d, key, 0, err);
 
+	if (rc == 0)
+		rc = sc_rows_lines(d->rows, row, direct ? direct : &d->text, &d->text_lines, err);
 	if (rc < 0)
 		return rc;
 	if (!direct)
@@ -116,9 +151,9 @@ static int put_held(struct sc_delivery *d, const struct sc_latest_row *held, str
 			       .ts_us = held->time_us,
 			       .msg = held->text };
 	int64_t wait_us;
-	int rc = 0;
+	int rc = pass_outages(d, row.offset, 0, err);
 
-	if (!d->text.len) {
+	if (rc == 0 && !d->text.len) {
 		row.newlines = memchr(row.msg.data, '\n', row.msg.len) ||
 			       memchr(row.msg.data, '\r', row.msg.len);
 		rc = sc_rows_lines(d->rows, &row, &d->text, &d->text_lines, err);
@@ -134,6 +169,15 @@ static int put_held(struct sc_delivery *d, const struct sc_latest_row *held, str
 	else if (rc == 0 && (rc = put_text(d, row.offset, err)) == 0)
 		sc_latest_drop_first(&d->held);
 	return rc;
+}
+
+/* What follows the last delivered row: outages, and rows without a line. */
+static int put_rest(struct sc_delivery *d, struct sc_err *err)
+{
+	const uint64_t last = MAX(MAX(d->outages.start, 1) - 1, MAX(d->passed, d->outages_offset));
+	int rc = pass_outages(d, last, d->outages_until_us, err);
+
+	return rc < 0 ? rc : sc_sink_put(d->pipe->sink, SC_SPAN(""), d->passed, err);
 }
 
 /* Delivers held rows as far as the consumer and the pace allow, and schedules the rest. */
@@ -152,7 +196,7 @@ static void drain(struct sc_delivery *d)
 			return;
 		}
 		if (!stopped)
-			rc = held ? put_held(d, held, &err) : put_text(d, d->passed, &err);
+			rc = held ? put_held(d, held, &err) : put_rest(d, &err);
 		d->pipe->backlog = held && !stopped && rc == 0;
 	}
 	if (rc < 0) {
@@ -240,6 +284,7 @@ int sc_delivery_new(struct sc_pipe *pipe, const struct sc_delivery_options *opti
 	d->hooks = *hooks;
 	d->cursor_path = options->cursor;
 	d->count = options->count;
+	d->delivers_outages = options->outages;
 	d->pace.speed = options->speed;
 	d->scanning = options->latest != NULL;
 	d->end = UINT64_MAX;
@@ -262,6 +307,7 @@ void sc_delivery_free(struct sc_delivery *d)
 	sc_cursor_backup_close(d->backup);
 	sc_cursor_close(d->cursor);
 	sc_rows_free(d->rows);
+	sc_outage_queue_done(&d->outages);
 	sc_latest_done(&d->held);
 	sc_jq_free(d->held.jq);
 	sc_bytes_done(&d->text);
@@ -276,6 +322,11 @@ struct sc_cursor *sc_delivery_cursor(struct sc_delivery *d)
 struct sc_rows *sc_delivery_rows(struct sc_delivery *d)
 {
 	return d->rows;
+}
+
+struct sc_outage_queue *sc_delivery_outages(struct sc_delivery *d)
+{
+	return &d->outages;
 }
 
 void sc_delivery_set_end(struct sc_delivery *d, uint64_t end, int64_t now_us)
@@ -335,11 +386,12 @@ int sc_delivery_row(struct sc_delivery *d, const struct sc_data *row, uint64_t k
 uint64_t sc_delivery_run_limit(struct sc_delivery *d)
 {
 	bool holds_rows = d->scanning || d->pipe->backlog || d->pace.speed > 0;
+	const uint64_t outage = sc_outage_queue_due(&d->outages);
 
-	if (!d->first_key || holds_rows || !sc_rows_unchanged(d->rows) ||
+	if (!d->first_key || outage <= d->passed || holds_rows || !sc_rows_unchanged(d->rows) ||
 	    !sc_sink_buffer(d->pipe->sink))
 		return 0;
-	return d->count ? d->count - d->lines : UINT64_MAX;
+	return MIN(d->count ? d->count - d->lines : UINT64_MAX, outage - d->passed - 1);
 }
 
 int sc_delivery_put_run(struct sc_delivery *d, const struct sc_run *run, struct sc_err *err)
@@ -358,7 +410,22 @@ int sc_delivery_put_run(struct sc_delivery *d, const struct sc_run *run, struct 
 int sc_delivery_skip(struct sc_delivery *d, uint64_t key, struct sc_err *err)
 {
 	d->passed = key;
-	return sc_delivery_holds(d) ? 0 : sc_sink_put(d->pipe->sink, sc_span("", 0), key, err);
+	return sc_delivery_holds(d) ? 0 : put_rest(d, err);
+}
+
+void sc_delivery_pass_outages(struct sc_delivery *d, uint64_t offset, int64_t until_us)
+{
+	struct sc_err err;
+
+	d->outages_offset = offset;
+	d->outages_until_us = until_us;
+	if (sc_outage_queue_due(&d->outages) == UINT64_MAX || sc_delivery_holds(d) ||
+	    sc_delivery_complete(d))
+		return;
+	if (put_rest(d, &err) < 0)
+		sc_pipe_fail(d->pipe, &err);
+	else
+		sc_sink_push(d->pipe->sink);
 }
 
 void sc_delivery_override(const struct sc_delivery *d)

@@ -12,6 +12,7 @@
 #ifndef SC_PIPE_DELIVERY_H
 #define SC_PIPE_DELIVERY_H
 
+#include "history/outage_queue.h"
 #include "log/report/jobs.h"
 #include "pipe/cursor.h"
 #include "pipe/pipe.h"
@@ -31,6 +32,7 @@ struct sc_delivery_options {
 	const char *latest;     /* jq program for the key of existing rows, or NULL */
 	double speed;           /* of the append times; 0: no pacing */
 	uint64_t count;         /* lines to deliver; 0: no limit */
+	bool outages;           /* deliver them too */
 };
 
 struct sc_subscription_result {
@@ -47,6 +49,7 @@ struct sc_delivery_hooks {
 	void (*room)(void *arg);   /* it was full and is not any more */
 	/* All up to the key DONE is finished: move the cursor. NULL: DONE is what it holds. */
 	int (*keep)(void *arg, struct sc_cursor *cursor, uint64_t done, struct sc_err *err);
+	void (*outage)(void *arg, const struct sc_outage *outage); /* it is due; needed if any is added */
 };
 
 int sc_delivery_new(struct sc_pipe *pipe, const struct sc_delivery_options *options,
@@ -55,6 +58,11 @@ int sc_delivery_new(struct sc_pipe *pipe, const struct sc_delivery_options *opti
 void sc_delivery_free(struct sc_delivery *delivery);
 struct sc_cursor *sc_delivery_cursor(struct sc_delivery *delivery); /* NULL: none was asked for */
 struct sc_rows *sc_delivery_rows(struct sc_delivery *delivery);
+/* Each outage that is added there is passed before its row. */
+struct sc_outage_queue *sc_delivery_outages(struct sc_delivery *delivery);
+/* After the rows so far, passes the outages that came late, and those that sc_outage_queue_take gives
+ * for OFFSET and UNTIL_US. Both may be 0. */
+void sc_delivery_pass_outages(struct sc_delivery *delivery, uint64_t offset, int64_t until_us);
 
 /* Rows below END existed at NOW_US, by the clock that stamps them. Only the first call counts. */
 void sc_delivery_set_end(struct sc_delivery *delivery, uint64_t end, int64_t now_us);

@@ -17,6 +17,7 @@
 #include "cli/append.h"
 #include "cli/stop.h"
 #include "cli/watchdog.h"
+#include "log/report/outage_line.h"
 #include "net/loop/child.h"
 #include "pipe/cursor.h"
 #include "pipe/events.h"
@@ -37,6 +38,7 @@
 struct item {
 	size_t len;
 	uint64_t offset;
+	bool is_outage; /* then its line is the assignment of SC_OUTAGE, with a NUL */
 };
 
 struct sc_exec {
@@ -157,7 +159,11 @@ bool sc_exec_idle(const struct sc_exec *e)
 
 uint64_t sc_exec_pending(const struct sc_exec *e)
 {
-	return e->count;
+	uint64_t rows = 0;
+
+	for (size_t i = 0; i < e->count; i++)
+		rows += !e->items[i].is_outage;
+	return rows;
 }
 
 uint64_t sc_exec_done(const struct sc_exec *e)
@@ -205,7 +211,19 @@ int sc_exec_put(struct sc_exec *e, struct sc_span line, uint64_t offset, struct 
 	if (SC_ARRAY_RESERVE(e->items, e->cap, e->count + 1) < 0 ||
 	    sc_bytes_put(&e->lines, line.data, line.len) < 0)
 		return sc_err_nomem(err, "cannot buffer a line for the command");
-	e->items[e->count++] = (struct item){ line.len, offset };
+	e->items[e->count++] = (struct item){ .len = line.len, .offset = offset };
+	return 0;
+}
+
+int sc_exec_put_outage(struct sc_exec *e, struct sc_span line, struct sc_err *err)
+{
+	const struct sc_span value = sc_outage_line_value(sc_span(line.data, line.len - 1));
+	const size_t before = e->lines.len;
+
+	if (SC_ARRAY_RESERVE(e->items, e->cap, e->count + 1) < 0 ||
+	    SC_BYTES_JOIN(&e->lines, SC_SPAN("SC_OUTAGE="), value, sc_span("", 1)) < 0)
+		return sc_err_nomem(err, "cannot buffer an outage for the command");
+	e->items[e->count++] = (struct item){ .len = e->lines.len - before, .is_outage = true };
 	return 0;
 }
 
@@ -216,7 +234,9 @@ static const char *name_run(const struct sc_exec *e, char text[static NAME_SIZE]
 
 	while (shown && (e->lines.data[shown] & 0xc0) == 0x80) /* inside a UTF-8 character */
 		shown--;
-	if (e->run_last)
+	if (e->items[0].is_outage)
+		snprintf(text, NAME_SIZE, "an outage (SC_OUTAGE)");
+	else if (e->run_last)
 		snprintf(text, NAME_SIZE, "%s", SC_NUMBERED("offset", e->run_first, e->run_last));
 	else
 		snprintf(text, NAME_SIZE, "%s %.*s%s",
@@ -241,6 +261,10 @@ static void name_unfinished(const struct sc_exec *e, struct sc_err *err)
 		sc_err_next(err, "%s not finished%s",
 			    SC_NUMBERED_ARE("offset", e->run_first, e->run_last),
 			    e->o.cursor ? retried : advice);
+	} else if (e->items[0].is_outage) {
+		sc_err_next(err,
+			    "an outage is not finished, and is never set aside; the command gets "
+			    "it in SC_OUTAGE, with no input, and must succeed");
 	} else {
 		sc_err_next(err, "%s is not finished", name_run(e, rows));
 	}
@@ -358,6 +382,7 @@ static void on_end(void *arg, const struct sc_child_end *end)
 	struct sc_exec *e = arg;
 	int rc = judge_run(e, end);
 	bool recovers = rc == SC_E_PARTIAL && (e->o.retries || e->o.skip) && !sc_exec_interrupted();
+	const bool may_skip = recovers && e->o.skip && !e->items[0].is_outage;
 
 	sc_child_free(e->child);
 	e->child = NULL;
@@ -376,10 +401,10 @@ static void on_end(void *arg, const struct sc_child_end *end)
 		e->ended(e->arg, NULL);
 	} else if (recovers && e->retries < e->o.retries) {
 		retry(e);
-	} else if (recovers && e->o.skip && (e->timed_out || blames_row(end->status))) {
+	} else if (may_skip && (e->timed_out || blames_row(end->status))) {
 		set_aside(e);
 	} else {
-		if (recovers && e->o.skip)
+		if (may_skip)
 			report(e,
 			       "no row is set aside if the command is killed or cannot be run; "
 			       "if the row is at fault, end the command with || exit 1",
@@ -395,6 +420,10 @@ static void choose_run(struct sc_exec *e)
 	e->run_bytes = 0;
 	e->run_first = e->run_last = 0;
 	for (size_t i = 0; i < e->run_items; i++) {
+		if (i > 0 && (e->items[i].is_outage || e->items[0].is_outage)) {
+			e->run_items = i;
+			break;
+		}
 		e->run_bytes += e->items[i].len;
 		if (!e->run_first)
 			e->run_first = e->items[i].offset;
@@ -407,7 +436,7 @@ int sc_exec_flush(struct sc_exec *e, struct sc_err *err)
 {
 	char *argv[] = { "sh", "-c", e->script.data, NULL };
 	char first[48] = "SC_FIRST_OFFSET", last[48] = "SC_OFFSET"; /* a run without any has none */
-	const char *env[] = { first, last, NULL };
+	const char *env[] = { first, last, "SC_OUTAGE", NULL };
 	struct sc_child_options options = { .argv = argv,
 					    .env = env,
 					    .detached = e->o.timeout_ms > 0 };
@@ -422,7 +451,9 @@ int sc_exec_flush(struct sc_exec *e, struct sc_err *err)
 		snprintf(last, sizeof(last), "SC_OFFSET=%llu", (unsigned long long)e->run_last);
 	}
 	options.preface = sc_span_str(e->o.cursor ? "\n" : "");
-	options.input = sc_span(e->lines.data, e->run_bytes);
+	options.input = sc_span(e->lines.data, e->items[0].is_outage ? 0 : e->run_bytes);
+	if (e->items[0].is_outage)
+		env[2] = e->lines.data;
 	options.watches_input = memchr(e->lines.data, '\n', e->run_bytes - 1) != NULL;
 	rc = sc_child_start(e->loop, &options, on_end, e, &e->child, err);
 	if (rc < 0) {

@@ -51,6 +51,9 @@ int sc_exec_new(struct sc_loop *loop, const struct sc_exec_options *options, str
 void sc_exec_free(struct sc_exec *exec);
 /* An empty line is a row that needs no run: it is finished with the ones before it. */
 int sc_exec_put(struct sc_exec *exec, struct sc_span line, uint64_t offset, struct sc_err *err);
+/* A line of log/report/outage_line.h gets a run of its own, without input, and with its value in
+ * SC_OUTAGE. It is retried as a row is, but never set aside. */
+int sc_exec_put_outage(struct sc_exec *exec, struct sc_span line, struct sc_err *err);
 int sc_exec_flush(struct sc_exec *exec, struct sc_err *err); /* starts a run if none is going on */
 void sc_exec_halt(struct sc_exec *exec);                     /* no further run starts */
 bool sc_exec_full(const struct sc_exec *exec);

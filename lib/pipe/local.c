@@ -98,6 +98,14 @@ static int put(void *arg, struct sc_span line, uint64_t offset, struct sc_err *e
 	return rc;
 }
 
+static int put_outage(void *arg, struct sc_span line, struct sc_err *err)
+{
+	struct sc_local *l = arg;
+	int rc = sc_cursor_prepare(cursor_of(l), err);
+
+	return rc < 0 ? rc : sc_sink_put_outage(l->pipe.sink, line, err);
+}
+
 static int open_delivery(struct sc_local *l, struct sc_err *err)
 {
 	static const struct sc_events_options events = { .fd = -1, .say = sc_say_fields };
@@ -167,6 +175,8 @@ int sc_local_open(struct sc_local *l, size_t sources, struct sc_selection *rows,
 	l->options = o;
 	l->replay = (struct sc_replay){ .rows = rows,
 					.out_fd = STDOUT_FILENO,
+					.has_cursor = o->cursor != NULL,
+					.has_explicit_start = range->from_given,
 					.stop = sc_stop_requested,
 					.warn = sc_say_loss,
 					.info = print_info };
@@ -184,6 +194,9 @@ int sc_local_open(struct sc_local *l, size_t sources, struct sc_selection *rows,
 		rc = sc_opt_clash(err, "cannot use --start",
 				  "--from, --since or --last already specifies the start",
 				  "remove one of them");
+	if (rc == 0)
+		rc = sc_selection_check_outages(rows, o->exec.command,
+						sources > 1 ? "several logs" : NULL, err);
 	if (rc == 0 && rows->where)
 		rc = sc_jq_compile(rows->where, &l->replay.where, err);
 	if (rc == 0)
@@ -368,7 +381,9 @@ static int start_reports(struct sc_local *l, struct sc_err *err)
 
 int sc_local_run(struct sc_local *l, struct sc_err *err)
 {
-	const struct sc_replay_consumer consumer = { .put = put, .wait = turn, .arg = l };
+	const struct sc_replay_consumer consumer = {
+		.put = put, .put_outage = put_outage, .wait = turn, .arg = l
+	};
 	struct sc_replay *o = &l->replay;
 	int rc;
 

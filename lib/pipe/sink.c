@@ -214,6 +214,15 @@ int sc_sink_put(struct sc_sink *s, struct sc_span line, uint64_t offset, struct 
 	return rc;
 }
 
+int sc_sink_put_outage(struct sc_sink *s, struct sc_span line, struct sc_err *err)
+{
+	int rc = s->exec ? sc_exec_put_outage(s->exec, line, err)
+			 : sc_output_put(s->output, line, 0, err);
+
+	sc_sink_commit(s, 0, 0);
+	return rc;
+}
+
 int sc_sink_put_run(struct sc_sink *s, const struct sc_run *run, struct sc_err *err)
 {
 	int rc = sc_output_put_run(s->output, run, err);

@@ -48,7 +48,9 @@ void sc_sink_free(struct sc_sink *sink); /* a command that still runs is left to
 /* A line (or lines) with its LF; OFFSET 0 = the row has none. Empty: a row of which nothing is
  * delivered, finished with those before it. Once the sink has failed: its error. */
 int sc_sink_put(struct sc_sink *sink, struct sc_span line, uint64_t offset, struct sc_err *err);
-/* The same without a copy: append to the buffer, then commit. If it is NULL, use sc_sink_put. */
+/* A line of log/report/outage_line.h. It needs no acknowledgement, but no later row is finished before it. */
+int sc_sink_put_outage(struct sc_sink *sink, struct sc_span line, struct sc_err *err);
+/* A row without a copy: append to the buffer, then commit. If it is NULL, use sc_sink_put. */
 struct sc_bytes *sc_sink_buffer(struct sc_sink *sink);
 void sc_sink_commit(struct sc_sink *sink, uint64_t lines, uint64_t offset);
 /* A line for each of consecutive offsets. Only while sc_sink_buffer is not NULL. */

@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "base/hex.h"
 #include "base/sys.h"
+#include "cast/wire/outages.h"
 #include "net/http/client/httphead.h"
 
 #define FINAL_MS 5000
@@ -133,23 +134,24 @@ int sc_reporter_init(struct sc_reporter *r, struct sc_pipe *pipe,
 }
 
 int sc_reporter_connect(struct sc_reporter *r, struct sc_client_options connection,
-			const struct sc_client_hooks *hooks, struct sc_err *err)
+			bool wants_outages, const struct sc_client_hooks *hooks, struct sc_err *err)
 {
 	char text[sizeof(SC_CONSUMER_HEADER ": ") + 3 * sizeof(r->report.name)];
 	struct sc_bytes header = sc_bytes_fixed(text, sizeof(text));
 	const char **headers;
 	int rc;
 
-	if (!r->report.name[0])
-		return sc_pipe_connect(r->pipe, &connection, hooks, err);
-	headers = sc_calloc(connection.header_count + 1, sizeof(*headers));
+	headers = sc_calloc(connection.header_count + 2, sizeof(*headers));
 	if (!headers)
 		return sc_err_nomem(err, "cannot connect");
 	for (size_t i = 0; i < connection.header_count; i++)
 		headers[i] = connection.headers[i];
 	sc_bytes_putf(&header, SC_CONSUMER_HEADER ": ");
 	sc_percent_encode(&header, sc_span_str(r->report.name), "-._");
-	headers[connection.header_count++] = sc_bytes_str(&header);
+	if (r->report.name[0])
+		headers[connection.header_count++] = sc_bytes_str(&header);
+	if (wants_outages)
+		headers[connection.header_count++] = SC_OUTAGES_HEADER ": 1";
 	connection.headers = headers;
 	rc = sc_pipe_connect(r->pipe, &connection, hooks, err);
 	free(headers);

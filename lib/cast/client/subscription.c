@@ -28,8 +28,10 @@ static void on_ending(void *arg)
 	sc_timer_stop(s->until_timer);
 	sc_catchup_stop(s->catchup);
 	if (!s->pipe.err.code && !s->pipe.signo &&
-	    (s->exhausted || sc_session_finished(s->session)))
+	    (s->exhausted || sc_session_finished(s->session))) {
 		sc_delivery_reach(s->delivery, UINT64_MAX);
+		sc_subscription_outages_end(s);
+	}
 	sc_pipe_close(&s->pipe);
 }
 
@@ -157,6 +159,7 @@ static void on_opened(void *arg, const struct sc_client_opened *opened)
 	sc_pipe_opened(&s->pipe, opened, "to stream");
 	sc_session_connected(s->session);
 	sc_reporter_opened(&s->reporter, opened);
+	sc_subscription_outages_opened(s, opened);
 }
 
 /* After a row or a greeting: is that all, or too much for now? */
@@ -191,6 +194,8 @@ static int check_greeting(void *arg, const struct sc_greeting *g, struct sc_err 
 		sc_rows_ignore_nulls(sc_delivery_rows(s->delivery));
 	s->sparse_from = g->sc_sparse_from;
 	sc_reporter_greeted(&s->reporter, g);
+	if (!s->missed.first_end)
+		s->missed.first_end = g->end_offset;
 	sc_delivery_set_end(s->delivery, g->has_end ? g->end_offset : 0, g->sc_now_us);
 	return 0;
 }
@@ -227,6 +232,7 @@ static int save_start(struct subscription *s, uint64_t first, struct sc_err *err
 	struct sc_cursor *cursor = sc_delivery_cursor(s->delivery);
 
 	sc_reporter_start(&s->reporter, cursor, MAX(first, s->window.end));
+	sc_subscription_outages_begin(s, first);
 	if (!cursor || !first || s->query.early || sc_session_explicit(s->session))
 		return 0;
 	return sc_cursor_create(cursor, MAX(first, s->window.end) - 1, err);
@@ -350,6 +356,8 @@ static void take_frame(struct subscription *s, const struct sc_client_message *m
 		await_until(s);
 		sc_client_expect_silence(s->pipe.client);
 		rc = save_start(s, sc_session_resume(s->session), &err);
+		if (rc == 0)
+			rc = sc_subscription_outages_greeted(s, &err);
 	} else if (rc == 0 && step == SC_STEP_ROW) {
 		sc_client_proved(s->pipe.client);
 		rc = deliver(s, &row, &err);
@@ -375,6 +383,8 @@ static void on_message(void *arg, const struct sc_client_message *message)
 		sc_client_blocks_drain(&s->blocks);
 	if (s->pipe.ending || s->pipe.err.code || inquired(s) || s->phase == LOOK_BACK)
 		return;
+	if (!message->binary && sc_subscription_outages_message(s, message->payload))
+		return;
 	if (inquiring(s))
 		peek(s, message);
 	else if (is_block && sc_session_greeted(s->session))
@@ -387,6 +397,8 @@ static void on_batch(void *arg)
 {
 	struct subscription *s = arg;
 
+	if (!s->pipe.ending)
+		sc_delivery_pass_outages(s->delivery, 0, 0);
 	if (!sc_sink_push(s->pipe.sink) || s->pipe.ending)
 		return;
 	if (rows_paused(s) && !sc_pipe_full(&s->pipe))
@@ -669,6 +681,7 @@ static int set_up_catchup(struct subscription *s, struct sc_err *err)
 		.batch = on_batch,
 		.done = on_caught_up,
 		.found = on_found,
+		.outages = sc_subscription_wants_outages(s) ? sc_subscription_outages_add : NULL,
 		.sparse_from = &s->sparse_from,
 		.arg = s,
 	};
@@ -680,7 +693,9 @@ static int set_up_catchup(struct subscription *s, struct sc_err *err)
 
 static int set_up(struct subscription *s, struct sc_err *err)
 {
-	static const struct sc_delivery_hooks delivery = { .room = on_room };
+	static const struct sc_delivery_hooks delivery = {
+		.room = on_room, .outage = sc_subscription_outage_passed
+	};
 	static const struct sc_client_hooks hooks = {
 		.opened = on_opened,
 		.message = on_message,
@@ -718,7 +733,8 @@ static int set_up(struct subscription *s, struct sc_err *err)
 	if (connection.message_max >= SC_LINES_MESSAGE_MAX && !sc_query_needs_times(&s->query))
 		connection.product = SC_ENVELOPE_AGENT;
 	if (rc == 0)
-		rc = sc_reporter_connect(&s->reporter, connection, &hooks, err);
+		rc = sc_reporter_connect(&s->reporter, connection, sc_subscription_wants_outages(s),
+					 &hooks, err);
 	return rc;
 }
 
@@ -731,37 +747,7 @@ static void tear_down(struct subscription *s)
 	sc_delivery_free(s->delivery);
 	sc_bytes_done(&s->target);
 	sc_bytes_done(&s->full);
-}
-
-/* The subscription stopped by itself without an error. Did it get what was asked for? */
-static int check_complete(struct subscription *s, struct sc_err *err)
-{
-	struct sc_err why;
-
-	if (sc_client_check_reached(s->pipe.client, err) < 0)
-		return SC_E_UNAVAILABLE;
-	if (!s->served) {
-		sc_err_set(&why, SC_E_UNAVAILABLE, "cannot subscribe",
-			   sc_client_has_failover(s->pipe.client)
-				   ? "no server accepted the subscription"
-				   : "the server sent no greeting");
-		sc_err_next(&why, "check the URL and the server's messages");
-	} else if (sc_delivery_holds(s->delivery) && !sc_delivery_complete(s->delivery)) {
-		sc_err_set(
-			&why, SC_E_UNAVAILABLE, "cannot complete the scan for --latest",
-			"the server went quiet or closed the stream before the last existing row");
-		sc_err_next(&why, "retry, and raise or omit any --until-idle");
-	} else if (s->outages) {
-		sc_err_set(
-			&why, SC_E_PARTIAL, "rows may be missing",
-			"the connection was interrupted, and the stream has no log to resume from");
-		sc_err_next(&why, "serve it from a log");
-	} else {
-		sc_query_explain(&s->query, sc_delivery_lines(s->delivery));
-		return 0;
-	}
-	sc_pipe_note(&s->pipe, &why);
-	return sc_pipe_result(&s->pipe, err);
+	sc_bytes_done(&s->missed.early);
 }
 
 int sc_subscription_run(const struct sc_subscription_options *options,
@@ -779,7 +765,7 @@ int sc_subscription_run(const struct sc_subscription_options *options,
 		rc = sc_delivery_run(s.delivery, err);
 		report_gap(&s);
 		if (rc == 0 && !s.pipe.signo)
-			rc = check_complete(&s, err);
+			rc = sc_subscription_check_complete(&s, err);
 		*ret_result = (struct sc_subscription_result){
 			.rows = sc_session_rows(s.session),
 			.lines = sc_delivery_lines(s.delivery),

@@ -47,7 +47,29 @@ struct subscription {
 	bool exhausted;   /* the server has no more rows below the end */
 	uint64_t sparse_from; /* of the server or archive that the rows come from; see struct sc_greeting */
 	uint64_t outages; /* reconnections to a stream without a log */
+	struct {          /* the outages of the log's capture */
+		bool are_offered;      /* by this connection */
+		struct sc_bytes early; /* the lines before its greeting */
+		uint64_t first_end;    /* of the log, at the first greeting */
+		bool has_warned_of_absence, has_warned_of_damage;
+	} missed;
 };
+
+/* complete.c: after it has stopped by itself, without an error. */
+int sc_subscription_check_complete(struct subscription *s, struct sc_err *err);
+
+/* outages.c, in the order of their calls. ARG is the subscription. */
+bool sc_subscription_wants_outages(const struct subscription *s);
+void sc_subscription_outages_opened(struct subscription *s, const struct sc_client_opened *opened);
+/* False if the text MESSAGE is not about outages. */
+bool sc_subscription_outages_message(struct subscription *s, struct sc_span message);
+int sc_subscription_outages_greeted(struct subscription *s, struct sc_err *err);
+int sc_subscription_outages_add(void *arg, struct sc_span lines, struct sc_err *err);
+/* Only the first known offset counts. */
+void sc_subscription_outages_begin(struct subscription *s, uint64_t first);
+void sc_subscription_outage_passed(void *arg, const struct sc_outage *outage);
+void sc_subscription_outages_end(struct subscription *s); /* of the requested range */
+void sc_subscription_outages_report(struct subscription *s);
 
 static inline bool inquiring(const struct subscription *s)
 {

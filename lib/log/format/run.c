@@ -98,6 +98,23 @@ void sc_run_truncate(struct sc_run *run, uint64_t end)
 	run->lines.len -= rest.len;
 }
 
+size_t sc_run_bytes_before(struct sc_span lines, uint64_t offset)
+{
+	size_t low = 0, high = lines.len;
+
+	while (low < high) {
+		const char *lf = memrchr(lines.data + low, '\n', (high - low) / 2);
+		const size_t middle = lf ? (size_t)(lf + 1 - lines.data) : low;
+		const struct sc_span rest = sc_span_skip(lines, middle);
+
+		if (sc_line_offset(rest) < offset)
+			low = middle + skip_lines(rest, 1);
+		else
+			high = middle;
+	}
+	return low;
+}
+
 uint64_t sc_run_offset(const struct sc_run *run, uint64_t n)
 {
 	size_t len = skip_lines(run->lines, n);

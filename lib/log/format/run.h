@@ -28,6 +28,8 @@ void sc_run_drop(struct sc_run *rest, uint64_t offset);
 void sc_run_truncate(struct sc_run *run, uint64_t end);
 /* Moves whole lines within MAX_BYTES (0: all), or one longer line, off the front of REST. */
 void sc_run_take(struct sc_run *rest, size_t max_bytes, struct sc_run *ret_run);
+/* The length of the LINES before the first one at or after OFFSET, by a binary search. */
+size_t sc_run_bytes_before(struct sc_span lines, uint64_t offset);
 /* The offset of the row that has N rows before it; N is below run->rows. */
 uint64_t sc_run_offset(const struct sc_run *run, uint64_t n);
 

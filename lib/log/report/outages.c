@@ -44,6 +44,32 @@ static const char *check_of(struct sc_span start, char text[CHECK_LEN + 1])
 	return text;
 }
 
+void sc_outage_put_members(const struct sc_outage *o, struct sc_jsonw *w)
+{
+	sc_jsonw_str(w, "kind", o->kind);
+	sc_jsonw_time(w, "began", o->began_us);
+	if (o->ended_us)
+		sc_jsonw_time(w, "ended", o->ended_us);
+	if (o->next_offset)
+		sc_jsonw_u64(w, "next_offset", o->next_offset);
+	if (o->last_offset)
+		sc_jsonw_u64(w, "last_offset", o->last_offset);
+	if (o->revised_offset)
+		sc_jsonw_u64(w, "revised_offset", o->revised_offset);
+	if (o->connected_us)
+		sc_jsonw_time(w, "connected", o->connected_us);
+	if (o->key.len)
+		sc_jsonw_raw(w, "key", o->key);
+	if (o->reason[0])
+		sc_jsonw_str(w, "reason", o->reason);
+	if (o->resumed)
+		sc_jsonw_bool(w, "resumed", true);
+	if (o->confirmed)
+		sc_jsonw_bool(w, "confirmed", true);
+	if (o->copied)
+		sc_jsonw_bool(w, "copied", true);
+}
+
 int sc_outage_put(const struct sc_outage *o, struct sc_bytes *out)
 {
 	struct sc_jsonw w = sc_jsonw_bytes(out);
@@ -51,23 +77,7 @@ int sc_outage_put(const struct sc_outage *o, struct sc_bytes *out)
 	char check[CHECK_LEN + 1];
 
 	sc_jsonw_object(&w, NULL);
-	sc_jsonw_str(&w, "kind", o->kind);
-	sc_jsonw_time(&w, "began", o->began_us);
-	if (o->ended_us)
-		sc_jsonw_time(&w, "ended", o->ended_us);
-	sc_jsonw_u64(&w, "next_offset", o->next_offset);
-	if (o->last_offset)
-		sc_jsonw_u64(&w, "last_offset", o->last_offset);
-	if (o->connected_us)
-		sc_jsonw_time(&w, "connected", o->connected_us);
-	if (o->key.len)
-		sc_jsonw_raw(&w, "key", o->key);
-	if (o->reason[0])
-		sc_jsonw_str(&w, "reason", o->reason);
-	if (o->resumed)
-		sc_jsonw_bool(&w, "resumed", true);
-	if (o->confirmed)
-		sc_jsonw_bool(&w, "confirmed", true);
+	sc_outage_put_members(o, &w);
 	if (w.error)
 		return w.error;
 	return sc_bytes_putf(out, "%s\n", check_of(sc_span_skip(sc_bytes_span(out), start), check));
@@ -105,7 +115,7 @@ static bool is_unfinished(struct sc_span line)
 	       (!check || (size_t)(line.data + line.len - check) < CHECK_LEN);
 }
 
-static bool is_damaged(struct sc_span line)
+bool sc_outage_is_damaged(struct sc_span line)
 {
 	return !is_intact(line) && !is_unfinished(line);
 }
@@ -115,7 +125,7 @@ int sc_outages_check(const struct sc_log *log, struct sc_span text, struct sc_er
 	char path[PATH_MAX];
 
 	for (size_t number = 1; text.len; number++) {
-		if (!is_damaged(sc_span_split(&text, '\n')))
+		if (!sc_outage_is_damaged(sc_span_split(&text, '\n')))
 			continue;
 		sc_log_file(log, path, SC_OUTAGES_FILE);
 		sc_err_set(err, SC_E_DATA, TRIED " in", "line %zu is damaged, and may hide a gap",
@@ -144,6 +154,8 @@ bool sc_outage_parse(struct sc_span line, struct sc_outage *ret_outage)
 	sc_json_get_text(&root, "reason", o.reason, sizeof(o.reason));
 	sc_json_get_u64(&root, "next_offset", &o.next_offset);
 	sc_json_get_u64(&root, "last_offset", &o.last_offset);
+	sc_json_get_u64(&root, "revised_offset", &o.revised_offset);
+	o.copied = sc_json_get_true(&root, "copied");
 	o.resumed = sc_json_get_true(&root, "resumed");
 	o.confirmed = sc_json_get_true(&root, "confirmed");
 	if (sc_json_get(&root, "key", &key))
@@ -166,6 +178,21 @@ bool sc_outage_is_gap(const struct sc_outage *o)
 	return !strcmp(o->kind, "gap") || !strcmp(o->kind, "reset");
 }
 
+bool sc_outage_is_merged(const struct sc_outage *o)
+{
+	return !strcmp(o->kind, "merged");
+}
+
+bool sc_outage_is_revisable(const struct sc_outage *o)
+{
+	return !strcmp(o->kind, "start") || !strcmp(o->kind, "disconnect");
+}
+
+uint64_t sc_outage_reach(const struct sc_outage *o)
+{
+	return MAX(MAX(o->next_offset, o->last_offset), o->revised_offset);
+}
+
 int64_t sc_outage_order_us(const struct sc_outage *o)
 {
 	return o->began_us + !strcmp(o->kind, "gap");
@@ -178,7 +205,7 @@ bool sc_outage_is_unconfirmed(const struct sc_outage *o)
 
 bool sc_outage_precedes_log(const struct sc_outage *o)
 {
-	return !strcmp(o->kind, "start") && o->next_offset == 1;
+	return !strcmp(o->kind, "start") && o->next_offset == 1 && !o->copied;
 }
 
 static uint64_t first_dropped(const struct sc_outage *o)
@@ -198,7 +225,7 @@ static int read_entries(struct sc_span text, struct entries *list)
 		struct sc_outage o;
 
 		if (!sc_outage_parse(line, &o))
-			damaged += is_damaged(line);
+			damaged += sc_outage_is_damaged(line);
 		else if (SC_ARRAY_RESERVE(list->items, list->cap, list->count + 1) < 0)
 			return SC_E_NOMEM;
 		else
@@ -411,7 +438,8 @@ static int keep_damaged(struct sc_span intact, struct sc_span former, struct sc_
 	while (rc == 0 && former.len) {
 		const struct sc_span line = sc_span_split(&former, '\n');
 
-		if (is_damaged(line) && (searches++ >= SEARCHES_MAX || !has_original(intact, line)))
+		if (sc_outage_is_damaged(line) &&
+		    (searches++ >= SEARCHES_MAX || !has_original(intact, line)))
 			rc = SC_BYTES_JOIN(out, line, SC_SPAN("\n"));
 	}
 	return rc;

@@ -31,20 +31,30 @@ struct sc_outage {
 	int64_t connected_us; /* if it has outlasted the next connection's first row, that row's time; or 0 */
 	uint64_t next_offset; /* of the first row after it */
 	uint64_t last_offset; /* if it is merged: the same for the last of its parts; otherwise 0 */
+	uint64_t revised_offset; /* of the log's next row when a revision was stored; or 0 */
 	struct sc_span key;   /* of a gap, as JSON; may be empty */
 	char reason[200];
 	bool resumed;   /* the next connection asked the feed to continue after a stored row */
 	bool confirmed; /* and its messages showed that the feed did */
+	bool copied;    /* from another log's rows, so it does not show that the other times were recorded */
 };
 
 /* Appends a line with its LF. */
 int sc_outage_put(const struct sc_outage *outage, struct sc_bytes *out);
+struct sc_jsonw;
+void sc_outage_put_members(const struct sc_outage *outage, struct sc_jsonw *w);
+/* What an interrupted append leaves is not damaged. */
+bool sc_outage_is_damaged(struct sc_span line);
 /* False if LINE is damaged. The key borrows from it. */
 bool sc_outage_parse(struct sc_span line, struct sc_outage *ret_outage);
 /* Takes the next outage from LINES, and skips losses and damaged lines. False at the end. */
 bool sc_outages_next(struct sc_span *lines, struct sc_outage *ret_outage);
 /* Whether the feed itself showed that messages are missing. */
 bool sc_outage_is_gap(const struct sc_outage *outage);
+bool sc_outage_is_merged(const struct sc_outage *outage);
+bool sc_outage_is_revisable(const struct sc_outage *outage);
+/* A reader that starts after this offset has no use for it. */
+uint64_t sc_outage_reach(const struct sc_outage *outage);
 /* Its beginning, for sorting: the gap of a reconnect begins 1 us before its outage, but is listed after it. */
 int64_t sc_outage_order_us(const struct sc_outage *outage);
 /* Whether a replay was requested, and nothing shows that it came. */

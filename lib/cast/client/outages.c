@@ -1,0 +1,143 @@
+/* cast/client/outages.c: a subscription's outages, from the server or the archive to the delivery. */
+#include "cast/wire/outages.h"
+
+#include <sys/param.h>
+
+#include "cast/client/subscription_internal.h"
+#include "history/outages.h"
+#include "net/http/client/httphead.h"
+
+bool sc_subscription_wants_outages(const struct subscription *s)
+{
+	return s->o->selection.outages || s->o->events.fd >= 0 ||
+	       sc_outages_are_reported(s->o->session.contiguous);
+}
+
+static void warn_of_damage(struct subscription *s)
+{
+	struct sc_err warning;
+
+	if (s->missed.has_warned_of_damage)
+		return;
+	s->missed.has_warned_of_damage = true;
+	sc_outages_describe_damage(sc_session_stream(s->session), &warning);
+	sc_say_loss(&warning);
+}
+
+static void warn_of_absence(struct subscription *s, const char *text)
+{
+	if (s->o->selection.outages && !s->missed.has_warned_of_absence)
+		sc_pipe_warning(&s->pipe, text);
+	s->missed.has_warned_of_absence = true;
+}
+
+void sc_subscription_outages_opened(struct subscription *s, const struct sc_client_opened *opened)
+{
+	const struct sc_httphead head = { .fields = opened->headers };
+	struct sc_span value;
+
+	s->missed.are_offered = sc_httphead_find(&head, SC_OUTAGES_HEADER, 0, &value);
+	sc_bytes_done(&s->missed.early);
+	s->missed.early = SC_OUTAGES_TEXT;
+}
+
+void sc_subscription_outages_begin(struct subscription *s, uint64_t first)
+{
+	struct sc_outage_queue *queue = sc_delivery_outages(s->delivery);
+
+	if (queue->start || s->query.early)
+		return;
+	queue->start = first;
+	queue->is_explicit = sc_session_explicit(s->session);
+}
+
+int sc_subscription_outages_add(void *arg, struct sc_span lines, struct sc_err *err)
+{
+	struct subscription *s = arg;
+	int rc;
+
+	sc_subscription_outages_begin(s, sc_session_resume(s->session));
+	rc = sc_outage_queue_add(sc_delivery_outages(s->delivery), lines, err);
+	if (rc > 0)
+		warn_of_damage(s);
+	return MIN(rc, 0);
+}
+
+/* Until its greeting is accepted, the server may have another stream. */
+bool sc_subscription_outages_message(struct subscription *s, struct sc_span message)
+{
+	const struct sc_span value = s->missed.are_offered ? sc_outage_line_value(message)
+							   : SC_SPAN("");
+	struct sc_err err;
+	int rc = 0;
+
+	if (!value.len)
+		return false;
+	if (sc_span_is(value, SC_OUTAGES_NONE)) {
+		warn_of_absence(s, SC_OUTAGES_NO_RECORD);
+	} else if (sc_span_is(value, SC_OUTAGES_DAMAGED)) {
+		warn_of_damage(s);
+	} else if (sc_session_greeted(s->session)) {
+		rc = sc_subscription_outages_add(s, value, &err);
+	} else if (SC_BYTES_JOIN(&s->missed.early, value, SC_SPAN("\n")) < 0) {
+		rc = sc_err_nomem(&err, "cannot keep an outage");
+	}
+	if (rc < 0)
+		sc_pipe_give_up(&s->pipe, &err);
+	return true;
+}
+
+int sc_subscription_outages_greeted(struct subscription *s, struct sc_err *err)
+{
+	int rc = sc_subscription_outages_add(s, sc_bytes_span(&s->missed.early), err);
+
+	sc_bytes_done(&s->missed.early);
+	if (!s->missed.are_offered)
+		warn_of_absence(s, "--outages has no effect: the server does not offer outages; "
+				   "use a current sc-serve");
+	return rc;
+}
+
+static bool has_end(const struct sc_session_options *o)
+{
+	return o->until_end || o->has_until || o->to;
+}
+
+void sc_subscription_outage_passed(void *arg, const struct sc_outage *outage)
+{
+	struct subscription *s = arg;
+	struct sc_err warning;
+
+	sc_outage_describe(outage, sc_session_stream(s->session), &warning);
+	sc_events_loss(s->pipe.events, "outage", warning.fields, NULL);
+	if (!has_end(&s->o->session) && sc_outages_are_reported(s->o->session.contiguous))
+		sc_say_loss(&warning);
+}
+
+/* A filter in the URL hides the last rows. With a cursor, a later run gets what follows the last row. */
+void sc_subscription_outages_end(struct subscription *s)
+{
+	const struct sc_session_options *o = &s->o->session;
+	const bool is_last_run = !sc_delivery_cursor(s->delivery) && has_end(o);
+	const bool ends_at_offset = o->to && sc_session_resume(s->session) > o->to;
+	const uint64_t end = MIN(o->to ? o->to + 1 : UINT64_MAX,
+				 o->until_end ? s->missed.first_end : UINT64_MAX);
+
+	if (is_last_run && o->has_until)
+		sc_delivery_pass_outages(s->delivery, 0, ends_at_offset ? 0 : o->until_us);
+	else
+		sc_delivery_pass_outages(s->delivery, is_last_run && end ? end - 1 : 0, 0);
+}
+
+void sc_subscription_outages_report(struct subscription *s)
+{
+	struct sc_err warning;
+
+	if (!sc_outages_are_reported(s->o->session.contiguous) ||
+	    !sc_outages_describe_counts(&sc_delivery_outages(s->delivery)->taken,
+					sc_session_stream(s->session), &warning))
+		return;
+	if (!s->o->selection.outages)
+		sc_err_next(&warning, "--outages puts them among the rows");
+	sc_say_loss(&warning);
+}

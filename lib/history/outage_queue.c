@@ -1,0 +1,177 @@
+/* history/outage_queue.c: see history/outage_queue.h. */
+#include "history/outage_queue.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+#include <xxhash.h>
+
+#include "base/sys.h"
+
+#define TIDY_ENTRIES 32768 /* more than a record has, so that loading one needs no clean-up */
+#define TIE_BITS 10        /* of the id, which order simultaneous outages alike for all readers */
+
+struct entry {
+	struct sc_table_entry in_known; /* first; its key is `id` */
+	struct sc_heap_item in_waiting;
+	uint64_t id;
+	bool was_taken;
+	struct sc_outage outage;
+	char key[];
+};
+
+void sc_outage_count(struct sc_outage_counts *counts, const struct sc_outage *o)
+{
+	if (sc_outage_is_gap(o))
+		counts->gaps++;
+	else if (o->resumed)
+		counts->unconfirmed++;
+	else
+		counts->outages++;
+}
+
+/* It is the same for the revisions of an outage. */
+static uint64_t id_of(const struct sc_outage *o)
+{
+	const uint64_t parts[] = { XXH3_64bits(o->kind, strlen(o->kind)),
+				   XXH3_64bits(o->key.data, o->key.len), o->next_offset,
+				   (uint64_t)o->began_us,
+				   sc_outage_is_revisable(o) ? 0 : (uint64_t)o->ended_us };
+
+	return XXH3_64bits(parts, sizeof(parts));
+}
+
+static bool replaces(const struct sc_outage *o, const struct sc_outage *former)
+{
+	return o->ended_us > former->ended_us ||
+	       (o->ended_us == former->ended_us && o->last_offset > former->last_offset);
+}
+
+/* The parts of a MERGED outage may be among ours. */
+static bool covers(const struct sc_outage *merged, const struct sc_outage *o)
+{
+	return merged && o->began_us >= merged->began_us && o->ended_us <= merged->ended_us &&
+	       o->next_offset >= merged->next_offset && sc_outage_reach(o) <= merged->last_offset;
+}
+
+/*
+ * Forgets what the reader has passed, and what MERGED (or NULL) replaces. That bounds a follower's
+ * memory as the record's size is bounded, even if a polled source has outages without rows.
+ */
+static void tidy(struct sc_outage_queue *q, const struct sc_outage *merged)
+{
+	struct entry *next = (struct entry *)sc_table_next(&q->known, NULL), *e;
+
+	q->start = MAX(q->start, q->reached);
+	while ((e = next)) {
+		next = (struct entry *)sc_table_next(&q->known, &e->in_known);
+		if (e->in_waiting.place ? !covers(merged, &e->outage)
+					: sc_outage_reach(&e->outage) >= q->start)
+			continue;
+		sc_heap_remove(&q->waiting, &e->in_waiting);
+		sc_table_remove(&q->known, &e->in_known);
+		free(e);
+	}
+	q->tidied = q->known.count;
+}
+
+static struct entry *create(struct sc_outage_queue *q, uint64_t id, const struct sc_outage *o)
+{
+	struct entry *e = sc_calloc(1, sizeof(*e) + o->key.len);
+
+	if (!e)
+		return NULL;
+	if (q->known.count > (sc_outage_is_merged(o) ? 0 : q->tidied) + TIDY_ENTRIES)
+		tidy(q, sc_outage_is_merged(o) ? o : NULL);
+	e->id = id;
+	if (o->key.len)
+		memcpy(e->key, o->key.data, o->key.len);
+	sc_table_insert(&q->known, &e->in_known, sc_span((const char *)&e->id, sizeof(e->id)));
+	return e;
+}
+
+static int add(struct sc_outage_queue *q, const struct sc_outage *o)
+{
+	const uint64_t id = id_of(o);
+	struct entry *e = (struct entry *)sc_table_find(&q->known,
+							sc_span((const char *)&id, sizeof(id)));
+	const bool merges_taken = sc_outage_is_merged(o) && sc_outage_reach(o) <= q->reached;
+
+	q->has_record = true;
+	if (!o->ended_us || sc_outage_precedes_log(o) || merges_taken)
+		return 0;
+	if (e ? !replaces(o, &e->outage) : sc_outage_reach(o) < q->start)
+		return 0;
+	e = e ? e : create(q, id, o);
+	if (!e)
+		return SC_E_NOMEM;
+	e->outage = *o;
+	e->outage.key.data = e->key;
+	return sc_heap_put(&q->waiting, &e->in_waiting, o->next_offset,
+			   (uint64_t)sc_outage_order_us(o) << TIE_BITS | id >> (64 - TIE_BITS));
+}
+
+int sc_outage_queue_add(struct sc_outage_queue *q, struct sc_span lines, struct sc_err *err)
+{
+	int damaged = 0;
+
+	while (lines.len) {
+		const struct sc_span line = sc_span_split(&lines, '\n');
+		struct sc_outage o;
+
+		if (!sc_outage_parse(line, &o))
+			damaged += sc_outage_is_damaged(line);
+		else if (strcmp(o.kind, SC_LOSS_KIND) != 0 && add(q, &o) < 0)
+			return sc_err_nomem(err, "cannot keep an outage");
+	}
+	return damaged;
+}
+
+/*
+ * A revision of an outage before the start needs no row after it, because a recording may end with
+ * one. A job that has no new row must not get it in every run, though.
+ */
+static uint64_t due_offset(const struct sc_outage_queue *q, const struct sc_outage *o)
+{
+	if (MAX(o->next_offset, o->last_offset) >= q->start)
+		return MAX(o->next_offset, q->start);
+	return MAX(o->revised_offset - 1, q->start - q->is_explicit);
+}
+
+const struct sc_outage *sc_outage_queue_take(struct sc_outage_queue *q, uint64_t offset,
+					     int64_t until_us)
+{
+	if (!q->start)
+		return NULL;
+	q->reached = MAX(q->reached, offset);
+	while (q->waiting.count && (until_us || sc_outage_queue_due(q) <= q->reached)) {
+		struct sc_heap_item *first = sc_heap_first(&q->waiting);
+		struct entry *e = (struct entry *)((char *)first -
+						   offsetof(struct entry, in_waiting));
+		const struct sc_outage *o = &e->outage;
+
+		sc_heap_remove(&q->waiting, first);
+		if (o->confirmed || sc_outage_reach(o) < q->start)
+			continue;
+		if (due_offset(q, o) <= q->reached || o->began_us < until_us) {
+			if (!e->was_taken)
+				sc_outage_count(&q->taken, o);
+			e->was_taken = true;
+			return o;
+		}
+		if (!until_us) /* its place is still allocated */
+			(void)sc_heap_put(&q->waiting, first, due_offset(q, o), first->minor);
+	}
+	return NULL;
+}
+
+void sc_outage_queue_done(struct sc_outage_queue *q)
+{
+	struct sc_table_entry *next = sc_table_next(&q->known, NULL), *entry;
+
+	while ((entry = next)) {
+		next = sc_table_next(&q->known, entry);
+		free(entry);
+	}
+	sc_table_done(&q->known);
+	sc_heap_done(&q->waiting);
+}
