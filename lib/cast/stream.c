@@ -89,6 +89,7 @@ void sc_stream_close(struct sc_stream *s)
 	sc_ring_free(s->ring);
 	sc_ring_free(s->other_ring);
 	sc_chunks_clear(&s->chunks);
+	sc_stream_outages_done(s);
 	sc_bytes_done(&s->scratch);
 	free(s->archive);
 	free(s->archive_shown);
@@ -430,6 +431,7 @@ void sc_stream_tick(struct sc_stream *s)
 	stamp(s);
 	check_all(s);
 	sc_chunks_expire(&s->chunks);
+	sc_stream_outages_tick(s);
 	for (struct sc_subscriber *sub = LIST_FIRST(&s->all); sub; sub = LIST_NEXT(sub, all)) {
 		/* A replay that did not move since the last tick need not hold a file and a
 		 * buffer. */

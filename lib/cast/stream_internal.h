@@ -19,6 +19,7 @@
 #include "cast/subscriber.h"
 #include "history/feed.h"
 #include "log/reader.h"
+#include "log/report/outage_tail.h"
 #include "cast/wire/greeting.h"
 #include "cast/wire/where.h"
 #include "json/scan.h"
@@ -38,9 +39,32 @@ enum sc_place {
 enum sc_pending {
 	SC_PENDING_NONE,
 	SC_PENDING_GREETING,
+	SC_PENDING_OUTAGES,
 	SC_PENDING_RING,
 	SC_PENDING_LOG,
 	SC_PENDING_ARCHIVE
+};
+
+struct sc_outage_frame {
+	size_t at, len; /* in `frames` */
+	uint64_t reach;
+};
+
+/* The log's record of outages. All zero while no subscriber wants it. */
+struct sc_stream_outages {
+	struct sc_outage_tail tail;
+	struct sc_bytes frames;
+	struct sc_outage_frame *items;
+	size_t count, cap;
+	uint64_t covered; /* the outages before the rows up to this offset have been read */
+	bool is_damaged;
+	char notice[40]; /* the pending frame, if it is "none" or "damaged" */
+};
+
+struct sc_subscriber_outages {
+	bool are_wanted, got_notice, knows_damage;
+	uint64_t start; /* its first offset; 0 until it has a greeting */
+	size_t next;    /* the first of the stream's items that was neither sent nor skipped */
 };
 
 struct sc_subscriber {
@@ -84,6 +108,7 @@ struct sc_subscriber {
 	uint64_t tick_want; /* and at the last tick */
 	struct sc_where *where;
 	struct sc_position position;
+	struct sc_subscriber_outages outages;
 	struct sc_bytes greeting;
 	struct sc_close close;
 };
@@ -113,6 +138,7 @@ struct sc_stream {
 		paced_number; /* the ring's head when the subscribers were last looked at */
 	int64_t held_us;      /* the pump waits since; 0 = it does not */
 	uint64_t stamped_in;  /* messages_in when last_send_us was taken */
+	struct sc_stream_outages outages;
 	struct sc_stream_stats stats;
 };
 
@@ -209,6 +235,14 @@ enum sc_next sc_subscriber_from_archive(struct sc_subscriber *sub, size_t max,
 /* Has the archive answered the one that is asking? SC_NEXT_AGAIN: it has a greeting, or is at work
  * elsewhere. */
 enum sc_next sc_subscriber_ask(struct sc_subscriber *sub, struct sc_err *err);
+
+/* outages.c */
+/* Whether outages are now pending, in place of the pending rows up to the offset ROW (0: none). */
+bool sc_subscriber_outages_due(struct sc_subscriber *sub, uint64_t row, size_t max);
+void sc_subscriber_outages_sent(struct sc_subscriber *sub, size_t bytes); /* whole frames */
+/* Finds the outages that no row follows, or releases the record if nobody wants it. */
+void sc_stream_outages_tick(struct sc_stream *stream);
+void sc_stream_outages_done(struct sc_stream *stream);
 
 /* announce.c */
 /* Adds the log's Iceberg table to G if that protocol's clients can read it. G borrows from STORE. */

@@ -305,11 +305,9 @@ static enum sc_next filter_ring(struct sc_subscriber *sub, size_t max, struct sc
 	return SC_NEXT_DATA;
 }
 
-enum sc_next sc_subscriber_next(struct sc_subscriber *sub, size_t max, struct sc_span *ret_frames,
-				struct sc_err *err)
+static enum sc_next next_greeting_or_rows(struct sc_subscriber *sub, size_t max,
+					  struct sc_span *ret_frames, struct sc_err *err)
 {
-	sub->pending = SC_PENDING_NONE;
-	sc_subscriber_idle(sub, false);
 	if (sub->greeting.len) {
 		/* Built with room for its head in front (sc_stream_attach). */
 		unsigned char head[SC_FRAME_HEADER_MAX];
@@ -344,6 +342,28 @@ enum sc_next sc_subscriber_next(struct sc_subscriber *sub, size_t max, struct sc
 	}
 }
 
+enum sc_next sc_subscriber_next(struct sc_subscriber *sub, size_t max, struct sc_span *ret_frames,
+				struct sc_err *err)
+{
+	sub->pending = SC_PENDING_NONE;
+	sc_subscriber_idle(sub, false);
+	if (!sub->outages.are_wanted)
+		return next_greeting_or_rows(sub, max, ret_frames, err);
+	if (!sc_subscriber_outages_due(sub, 0, max)) {
+		const enum sc_next next = next_greeting_or_rows(sub, max, ret_frames, err);
+		uint64_t last;
+
+		if (next != SC_NEXT_DATA || sub->pending == SC_PENDING_GREETING)
+			return next;
+		/* Only a look after these rows were read is sure to find the outages before them. */
+		last = sub->pending == SC_PENDING_RING ? sub->pending_at.last
+						       : sub->pending_want - 1;
+		(void)sc_subscriber_outages_due(sub, last, max);
+	}
+	*ret_frames = sub->pending_frames;
+	return SC_NEXT_DATA;
+}
+
 enum sc_next sc_subscriber_message(struct sc_subscriber *sub, struct sc_delivery *ret_message,
 				   struct sc_err *err)
 {
@@ -353,7 +373,8 @@ enum sc_next sc_subscriber_message(struct sc_subscriber *sub, struct sc_delivery
 	size_t head;
 
 	/* From the ring one step; else a run of one frame: any maximum of a byte gives that. */
-	if (!sub->greeting.len && !sub->closing && !sub->where && locate(sub) == IN_RING) {
+	if (!sub->greeting.len && !sub->closing && !sub->where && !sub->outages.are_wanted &&
+	    locate(sub) == IN_RING) {
 		sub->pending = SC_PENDING_NONE;
 		sc_subscriber_idle(sub, false);
 		if (!sc_ring_message(sub->ring, &sub->at, &m.payload, &sub->pending_at)) {
@@ -372,7 +393,7 @@ enum sc_next sc_subscriber_message(struct sc_subscriber *sub, struct sc_delivery
 							     &head);
 		m.payload.data = frame.data + head;
 	}
-	m.has_offset = sub->stream->log != NULL;
+	m.has_offset = sub->stream->log && sub->pending != SC_PENDING_OUTAGES;
 	if (m.has_offset)
 		m.offset = m.greeting ? sub->want - 1 : sc_line_offset(m.payload);
 	*ret_message = m;
@@ -399,6 +420,9 @@ void sc_subscriber_sent(struct sc_subscriber *sub)
 
 	switch (sub->pending) {
 	case SC_PENDING_NONE:
+		return;
+	case SC_PENDING_OUTAGES:
+		sc_subscriber_outages_sent(sub, sub->pending_frames.len);
 		return;
 	case SC_PENDING_GREETING:
 		sc_bytes_done(&sub->greeting);
@@ -448,6 +472,10 @@ static struct sc_ring_at after_pending(const struct sc_subscriber *sub)
 
 void sc_subscriber_sent_part(struct sc_subscriber *sub, size_t bytes)
 {
+	if (sub->pending == SC_PENDING_OUTAGES) {
+		sc_subscriber_outages_sent(sub, bytes);
+		return;
+	}
 	if (bytes < sub->pending_frames.len) {
 		/* A slow peer should hold no file or buffer. */
 		if (sub->pending == SC_PENDING_LOG)

@@ -33,6 +33,8 @@ enum sc_next {
 	SC_NEXT_CLOSE  /* close with sc_subscriber_close */
 };
 
+/* Adds the messages of cast/wire/outages.h, also before the greeting. Call it before taking that. */
+void sc_subscriber_want_outages(struct sc_subscriber *sub);
 /* Whether sc_subscriber_next may return blocks (cast/wire/lines.h), which ignore its MAX. */
 void sc_subscriber_allow_blocks(struct sc_subscriber *sub, bool allowed);
 /* Whole frames, at most MAX bytes or one longer frame. Until sc_subscriber_sent the same is handed

@@ -27,6 +27,7 @@
 #include "cast/server/serve.h"
 #include "cast/server/survey.h"
 #include "cast/wire/target.h"
+#include "cast/wire/outages.h"
 #include "cast/wire/progress.h"
 #include "json/form.h"
 #include "net/loop/input.h"
@@ -196,9 +197,10 @@ struct sc_visit {
 	LIST_ENTRY(sc_visit) host_link, consumer_link;
 	struct sc_consumer *consumer;  /* NULL: it has reported no name */
 	struct sc_position position;   /* of a reporter; a subscriber has its own */
-	char fields[SC_PROGRESS_FIELDS_SIZE]; /* of the response to its upgrade */
+	char fields[SC_PROGRESS_FIELDS_SIZE + sizeof(SC_OUTAGES_FIELD)]; /* of the response to its upgrade */
 	char *authorization;           /* of its request; NULL without a token file */
 	bool limited;                  /* its token has a prefix */
+	bool wants_outages;
 	bool knows_blocks;             /* the client has offered them */
 	bool deferred;                 /* events: the response has not begun */
 	bool ended;                    /* nothing follows what is in out */

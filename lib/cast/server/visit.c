@@ -279,6 +279,8 @@ static bool admit(struct sc_visit *v, enum sc_visit_kind kind, struct route *r)
 	}
 	if (v->subscriber)
 		LIST_INSERT_HEAD(&v->app->subscribers, v, link);
+	if (v->subscriber && v->wants_outages)
+		sc_subscriber_want_outages(v->subscriber);
 	return rc == 0;
 }
 
@@ -353,6 +355,15 @@ static void hint_at_wire(struct sc_visit *v)
 		   sc_conn_peer(v->conn));
 }
 
+static void offer_outages(struct sc_visit *v, struct sc_reply *reply)
+{
+	const struct sc_span others = sc_span_str(reply->fields ? reply->fields : "");
+
+	memmove(v->fields, others.data, others.len); /* they may be there already */
+	memcpy(v->fields + others.len, SC_OUTAGES_FIELD, sizeof(SC_OUTAGES_FIELD));
+	reply->fields = v->fields;
+}
+
 static void on_upgrade(void *arg, struct sc_conn *conn, const struct sc_request *request,
 		       struct sc_reply *reply)
 {
@@ -367,8 +378,11 @@ static void on_upgrade(void *arg, struct sc_conn *conn, const struct sc_request 
 	if (may_connect(request, &grant, &r, reply) && !is_redirected(app, &r, reply))
 		v = visit_new(app, conn, request, &grant, &r.target, reply);
 	sc_grant_done(&grant);
-	if (v)
+	if (v) {
 		v->knows_blocks = sc_envelope_offered(request->user_agent);
+		v->wants_outages = kind_of(&r.target) == SC_VISIT_SUBSCRIBER &&
+				   sc_span_is(request->outages, "1");
+	}
 	if (v && may_need_wire(v, request))
 		v->hint_until_us = sc_mono_us() + GREETING_US;
 	if (v && admit(v, kind_of(&r.target), &r) && r.target.publish) {
@@ -384,6 +398,8 @@ static void on_upgrade(void *arg, struct sc_conn *conn, const struct sc_request 
 	} else if (v) {
 		sc_conn_discard(conn);
 	}
+	if (v && v->wants_outages)
+		offer_outages(v, reply);
 	sc_target_done(&r.target);
 }
 

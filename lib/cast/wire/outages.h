@@ -12,6 +12,7 @@
 #include "log/report/outage_line.h"
 
 #define SC_OUTAGES_HEADER "Sc-Outages"
+#define SC_OUTAGES_FIELD SC_OUTAGES_HEADER ": 1\r\n"
 #define SC_OUTAGES_NONE "\"none\""       /* the stream has no record of outages */
 #define SC_OUTAGES_DAMAGED "\"damaged\"" /* a part of it is damaged or unreadable */
 

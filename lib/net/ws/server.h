@@ -40,6 +40,7 @@ struct sc_request {
 	struct sc_span protocols;     /* Sec-WebSocket-Protocol */
 	struct sc_span last_event_id; /* of server-sent events */
 	struct sc_span consumer;      /* Sc-Consumer: see sc-wire(7) */
+	struct sc_span outages;       /* Sc-Outages: likewise */
 	const char *peer;             /* "127.0.0.1:40812", "[::1]:40812", "unix" */
 	bool upgrade;                 /* asks for a WebSocket */
 	bool tls;

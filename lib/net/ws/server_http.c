@@ -334,6 +334,7 @@ static void on_request(struct sc_http_conn *http, const struct sc_http_head *hea
 		.host = sc_http_field(head, "host"),
 		.user_agent = sc_http_field(head, "user-agent"),
 		.consumer = sc_http_field(head, "sc-consumer"),
+		.outages = sc_http_field(head, "sc-outages"),
 		.accept = sc_http_field(head, "accept"),
 		.protocols = sc_http_field(head, "sec-websocket-protocol"),
 		.last_event_id = sc_http_field(head, "last-event-id"),
