@@ -23,7 +23,7 @@ int sc_feed_program_init(struct sc_feed_program *p, const char *source,
 	}
 	rc = sc_jq_compile(source, &p->jq, err);
 	if (rc == 0 && !p->cursor) /* '.id > $cursor' relies on the order of null, at first */
-		sc_jq_watch_comparisons(p->jq, sc_say_loss);
+		sc_jq_watch_comparisons(p->jq, sc_say_warning);
 	return rc;
 }
 
