@@ -90,6 +90,14 @@ static int await_writer(const char *path, unsigned limit_s, struct sc_err *err)
 		err, "find it with lslocks; if it is suspended, continue it with fg or kill -CONT");
 }
 
+/* Opening it could find a local directory such as ./s3:/bucket. */
+static int refuse_url(const char *url, struct sc_err *err)
+{
+	sc_err_sys(err, SC_E_NOLOG, ENOENT, "cannot open");
+	sc_err_on(err, "log", url);
+	return sc_err_next(err, "specify a log directory, or read the archive with sc-catchup");
+}
+
 struct result {
 	struct sc_log *log;
 	struct verdict verdict;
@@ -104,7 +112,8 @@ static void measure(const struct check_opts *o, const char *path, struct result 
 					    .may_give_up = o->levels };
 	struct sc_health *h = &r->verdict.health;
 	struct sc_err ignored, *err = &r->verdict.failure;
-	int rc = await_writer(path, o->levels ? LEVELS_WAIT_S : PLAIN_WAIT_S, err);
+	const unsigned wait_s = o->levels ? LEVELS_WAIT_S : PLAIN_WAIT_S;
+	int rc = sc_path_is_url(path) ? refuse_url(path, err) : await_writer(path, wait_s, err);
 
 	if (display_is_terminal())
 		limits.wording = SC_WORDING_COMMAND_LAST;

@@ -6,10 +6,11 @@
 #include "base/file.h"
 #include "cli/opt_internal.h"
 
+/* LOG|DIR is absent, because sc-log check reports a URL itself, in the form that monitors read. */
 static bool is_local_path(const char *placeholder)
 {
 	static const char *const local[] = {
-		"FILE", "[FILE]", "DIR", "DEST", "LOG", "LOG|DIR", "NAME=LOG", "[NAME=]LOG",
+		"FILE", "[FILE]", "DIR", "DEST", "LOG", "NAME=LOG", "[NAME=]LOG",
 	};
 
 	for (size_t i = 0; i < SC_COUNT(local); i++)

@@ -45,12 +45,22 @@ commands() {
 		for i in "${!operands[@]}"; do
 			case ${words[0]}:${operands[i]} in
 			sc-node:* | *URL | *ARCHIVE* | *:NAME | *:QUERY | *:PREFIX | *:OFFSET | *:GROUP | sc-streams:PATH) continue ;;
+			'sc-log:LOG|DIR') continue ;; # the check has its own statuses
 			esac
 			refuses_url "${words[@]}" "${operands[@]:0:i}" s3://bucket/t "${operands[@]:i+1}"
 			checked=$((checked + 1))
 		done
 	done < <(commands)
-	[[ $checked -ge 23 ]]
+	[[ $checked -ge 22 ]]
+}
+
+@test "the check of a URL is UNKNOWN, even if a directory is spelled like it" {
+	sc-log append -q --create ./s3:/bucket/t <<<1
+	for url in s3://bucket/t s3://bucket s3://absent/t; do
+		run -3 --separate-stderr sc-log check --levels "$url"
+		[[ $output == "UNKNOWN: $url: "*'specify a log directory'* ]]
+	done
+	sc-log check --levels ./s3:/bucket/t
 }
 
 @test "backup refuses a URL, and its advice copies the rows there" {
