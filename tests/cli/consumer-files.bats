@@ -60,6 +60,14 @@ is_reported() { grep -q 'standard output was deleted' "$1.err"; }
 	[[ $(zcat bad.gz) == first && $(<bad) == second ]]
 }
 
+@test "a nameless file of refused lines is not synced for each of them" {
+	printf 'line %s\n' {1..50} >in
+	exec 5>bad
+	rm bad
+	SC_FAULT=fdatasync:20:EIO run -1 sc-log append t --skip-bad /dev/fd/5 <in
+	cmp in /dev/fd/5
+}
+
 @test "a run that cannot write its cursor delivers nothing, and succeeds if it has no rows" {
 	serve server t
 	unwritable() { ulimit -f 0 && "$@"; }

@@ -43,8 +43,10 @@ void sc_intake_warn_line(const struct sc_intake *in, uint64_t number, const char
 static int recreate_bad(struct sc_intake *in)
 {
 	int fd = sc_owner_append(in->o->bad_name, O_WRONLY), rc = 0;
+	/* /dev/stderr can lead to a file without a name, as under cron. */
+	const bool is_new = fd >= 0 && sc_file_is_named(fd);
 
-	if (fd < 0 || sc_sync_output(fd, &(bool){ false }) < 0 ||
+	if (fd < 0 || (is_new && sc_sync_output(fd, &(bool){ false }) < 0) ||
 	    dup3(fd, in->o->bad_fd, O_CLOEXEC) < 0) {
 		sc_err_sys(in->err, SC_E_CANTCREAT, errno, "cannot recreate the deleted");
 		rc = sc_err_on(in->err, "file", in->o->bad_name);
