@@ -32,6 +32,7 @@ struct sc_acks {
 	uint64_t done, delivered, passed; /* `passed` includes rows without a line */
 	bool ends_unnumbered;             /* only a later line can acknowledge the last one */
 	bool is_by_line;                  /* the last split row was acknowledged line by line */
+	uint64_t silenced;                /* the last row that silence has finished */
 	size_t first, count;
 	struct split_row split[SPLIT_ROWS_MAX]; /* a ring of the unfinished ones */
 };
@@ -98,6 +99,7 @@ static void on_silence(void *arg)
 		sc_timer_start(a->silence, SILENCE_MS);
 		return;
 	}
+	a->silenced = row->offset;
 	finish(a, row->offset);
 	a->changed(a->arg, NULL);
 }
@@ -147,6 +149,8 @@ static int take_ack(struct sc_acks *a, const struct sc_input_line *ack, struct s
 	}
 	if (offset > a->done)
 		count_ack(a, offset);
+	else if (offset && offset == a->silenced)
+		a->is_by_line = true;
 	return 0;
 }
 

@@ -48,6 +48,17 @@ each_line() { # [LINE at which it fails]
 	[[ $(<c) == 3 && $(xargs <got) == '[2,4] [2,5] [2,6]' ]]
 }
 
+@test "so does one that was silent for a while in an earlier row" {
+	slow() {
+		head -n 6 >/dev/null
+		echo 1
+		wait_for grep -qx 1 c
+		printf '%s\n' 1 1 2
+	}
+	run -0 acknowledged_by slow
+	[[ -z $output && $(<c) == 1 ]]
+}
+
 @test "one acknowledgement for a whole row finishes it" {
 	each_row() { while read -r line && read -r line && read -r line; do echo "${line:1:1}"; done; }
 	run -0 acknowledged_by each_row
