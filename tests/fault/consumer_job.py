@@ -6,11 +6,14 @@ import json
 import os
 import signal
 import subprocess
+import sys
 from pathlib import Path
 
+sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "books"))
 from lab import Program, environment, good, read_ready, small_disk, until
+from recorders import outage_line
 
-Case = collections.namedtuple("Case", "reader tier where unique count filter sink fault")
+Case = collections.namedtuple("Case", "reader tier where unique count filter outages sink fault")
 READERS = {"read": "sc-log read src --follow", "tail": "sc-log tail src --follow", "catchup": "sc-catchup src"}
 FILTERS = {"no": None, "none": "select(.n % 3 > 0) | {n, pad}", "one": "{n, pad}", "several": ".data[]"}
 SCRIPTS = ("pipe", "exec", "exec-rows", "ack-fd")
@@ -20,6 +23,7 @@ BATCH_ROWS = 4
 # It waits before the line in the file `gate`, until that file is removed. $1 handles a line.
 SCRIPT = r"""
 gate=
+[ -z "$SC_OUTAGE" ] || echo "{\"sc_outage\":$SC_OUTAGE}"
 [ ! -e gate ] || read -r gate <gate
 while read -r line; do
 	if [ "$line" = "$gate" ]; then
@@ -64,9 +68,16 @@ class Job:
         self.out.touch()
         (self.folder / "script").write_text(SCRIPT)
         (self.folder / "archive").mkdir()
+        good("sc-log", "append", "--create", self.source)
 
     def send(self, messages):
-        good("sc-log", "append", "-q", "--create", self.source, input="".join(m + "\n" for m in messages).encode())
+        """As a capture does, it stores the outages first. Their reasons identify them in a copy with other offsets."""
+        with open(self.source / "outages.jsonl", "ab") as record:
+            for message in map(json.loads, messages):
+                n = message["n"]
+                if message["after_outage"]:
+                    record.write(outage_line("disconnect", n - 1, n, n, reason=str(n)))
+        good("sc-log", "append", "-q", self.source, input="".join(m + "\n" for m in messages).encode())
 
     def store(self, messages):
         """Sends rows, and moves them to the case's tier."""
@@ -94,7 +105,8 @@ class Job:
             argv = READERS[case.reader].split() + ["--archive", "archive"] * needs_archive
         selection = {"--where": case.where and ".keep", "--unique": case.unique and ".key", "--filter": FILTERS[case.filter],
                      "--unique-within": case.unique and "1h", "--count": self.count}
-        argv += ["-q"] + [f"{option}={value}" for option, value in selection.items() if value]
+        argv += ["-q"] + ["--outages"] * case.outages
+        argv += [f"{option}={value}" for option, value in selection.items() if value]
         if not self.has_cursor:  # it resumes after what has arrived; a writer accepts any earlier position too
             stored = [json.loads(line)[0] for line in self.received()]
             following = max(stored, default=0) + 1
@@ -110,7 +122,7 @@ class Job:
             quiet = [] if self.case.fault == "full" else ["-q"]  # only a warning shows that it is retrying
             return ["sc-pub", *quiet, "--producer", "job", self.servers["copy"].url("copy")]
         return {"pipe": ["sh", "script", 'echo "$line" >>out'],
-                "ack-fd": ["sh", "script", 'echo "$line" >>out; line=${line#?}; echo "${line%%,*}"'],
+                "ack-fd": ["sh", "script", r'echo "$line" >>out; case $line in \[*) line=${line#?}; echo "${line%%,*}"; esac'],
                 "append": ["sc-log", "append", "-q", "--sparse", "--source", "job", self.copy]}.get(self.case.sink)
 
     def start(self):
@@ -148,10 +160,13 @@ class Job:
         return int(file.read_text() or 0) if file.exists() else 0
 
     def received(self):
+        return [line for line in self.lines() if line.startswith("[")]
+
+    def lines(self):
         """The consumer's lines. Those of a copy get the offsets of the source, which each message has as `n`."""
         if self.case.sink in WRITERS:
-            messages = good("sc-log", "read", "--payload", self.copy).out.decode().splitlines()
-            return [f"[{json.loads(m)['n']},{m}]" for m in messages]
+            lines = good("sc-log", "read", *["--outages"] * self.case.outages, self.copy).out.decode().splitlines()
+            return [f"[{json.loads(line)[1]['n']},{line.partition(',')[2]}" if line.startswith("[") else line for line in lines]
         rotated = self.out.with_name("out.1.gz")
         data = (gzip.decompress(rotated.read_bytes()) if rotated.exists() else b"") + self.out.read_bytes()
         return data.decode().split("\n")[:-1]

@@ -23,7 +23,8 @@ from consumer_job import BATCH_ROWS, FILTERS, SCRIPTS, WRITERS, Case, Job
 from lab import Skip, check, fill, remove, until
 
 CHOICES = Case(reader=("read", "tail", "catchup", "sub"), tier=("journal", "segments", "archive"), where=(False, True),
-               unique=(False, True), count=(False, True), filter=tuple(FILTERS), sink=("file", *SCRIPTS, *WRITERS),
+               unique=(False, True), count=(False, True), filter=tuple(FILTERS), outages=(False, True),
+               sink=("file", *SCRIPTS, *WRITERS),
                fault=("none", "stop", "kill-reader", "kill-consumer", "restart", "full", "rotate"))
 HALF_ROWS = 40
 PARALLEL_CASES = 6  # they mostly wait for cursors, which move once a second
@@ -35,6 +36,7 @@ REPEATED = "skipped"
 def is_accepted(case):
     refusals = (case.filter != "no" and case.reader != "sub",
                 case.reader == "tail" and (case.unique or case.count or case.sink in ("exec", "exec-rows", "ack-fd")),
+                case.outages and case.sink == "sc-pub",
                 case.fault == "restart" and case.reader != "sub" and case.sink != "sc-pub",
                 case.fault == "kill-consumer" and case.sink == "file")
     return not any(refusals)
@@ -69,6 +71,7 @@ def draw_messages(rng):
     for n in range(1, 2 * HALF_ROWS + 1):
         is_sure = n % 4 == 1  # whatever the seed, each half has lines
         yield json.dumps({"n": n, "keep": is_sure or rng.random() < 0.6, "key": -n if is_sure else rng.randint(1, 30), "pad": pad,
+                          "after_outage": n == 2 or (n < 2 * HALF_ROWS - 8 and rng.random() < 0.15),
                           "data": [{"n": n, "part": i, "pad": pad} for i in range(3 if is_sure else rng.randint(0, 3))]},
                          separators=(",", ":"))
 
@@ -245,6 +248,16 @@ class Trial:
             check(DELETED in self.job.errors, "the deletion is not reported")
             self.end_reader(signal.SIGTERM)
 
+    def check_outages(self):
+        """Apart from repeats, which need a fault, each precedes its row."""
+        wanted = [(m["n"], "outage") for m in map(json.loads, self.messages) if m["after_outage"] and self.case.outages]
+        got = [(offset(line), "row") if line.startswith("[") else (int(json.loads(line)["sc_outage"]["reason"]), "outage")
+               for line in self.job.lines()]
+        rows = {(offset(line), "row") for line in self.expected}
+        check(list(dict.fromkeys(got)) == sorted([*wanted, *rows]), "outages are missing or misplaced:", got)
+        if self.case.fault in ("none", "restart") or self.case.sink in WRITERS:
+            check(all(got.count(outage) == 1 for outage in wanted), "an outage is repeated:", got)
+
     def run(self):
         self.reach_middle()
         getattr(self, "on_" + self.case.fault.replace("-", "_"))()
@@ -257,6 +270,7 @@ class Trial:
             check(not self.job.errors, "a healthy job is not quiet")
         self.end_reader(signal.SIGTERM)
         self.check_run()
+        self.check_outages()
         check(not self.skips_lines or REPEATED in self.job.errors, "the skipped lines are not reported")
         check(max(collections.Counter(self.job.received()).values()) <= 2, "a line came more than twice")
 
