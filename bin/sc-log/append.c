@@ -146,6 +146,7 @@ int run_append(const void *given, char *const *operands, struct sc_err *err)
 	const struct append_opts *o = given;
 	struct sc_appender appender = { .store = replication_options(&o->replication,
 								     operands[0]) };
+	const bool has_pairs = o->pairs || o->mirror || o->source;
 	struct sc_intake_result result;
 	struct sc_intake_options in = {
 		.in_fd = STDIN_FILENO,
@@ -153,9 +154,10 @@ int run_append(const void *given, char *const *operands, struct sc_err *err)
 		.bad_fd = -1,
 		.contiguous = o->contiguous,
 		.sparse = o->sparse,
-		.pairs = o->pairs || o->mirror || o->source ? SC_PAIRS_ALWAYS
-			 : o->no_pairs                      ? SC_PAIRS_NEVER
-							    : SC_PAIRS_AUTO,
+		.copy_outages = has_pairs,
+		.pairs = has_pairs     ? SC_PAIRS_ALWAYS
+			 : o->no_pairs ? SC_PAIRS_NEVER
+				       : SC_PAIRS_AUTO,
 		.warn_nested = true,
 		.warn_merged = !o->common.quiet,
 		.bare_records = o->no_pairs,

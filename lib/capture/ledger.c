@@ -336,9 +336,6 @@ static struct sc_outage revised(struct sc_outage outage, const struct sc_outage 
 
 static int add_outage(struct sc_ledger *l, struct sc_outage *outage, struct sc_bytes *lines)
 {
-	const size_t start = lines->len;
-	struct sc_note note = { .name = SC_SPAN(SC_NOTE_OUTAGE) };
-
 	if (strcmp(outage->kind, SC_MARK_EXTENSION) == 0 ||
 	    strcmp(outage->kind, SC_MARK_VERDICT) == 0) {
 		if (sc_outage_precedes_log(&l->extensible))
@@ -359,11 +356,9 @@ static int add_outage(struct sc_ledger *l, struct sc_outage *outage, struct sc_b
 	}
 	if (sc_outage_put(outage, lines) < 0)
 		return SC_E_NOMEM;
-	note.value = sc_span(lines->data + start, lines->len - start - 1);
-	if (!sc_log_store(*l->log) || note.value.len > SC_NOTE_MAX ||
-	    l->replicated.len > REPLICATED_BYTES_MAX)
+	if (!sc_log_store(*l->log) || l->replicated.len > REPLICATED_BYTES_MAX)
 		return 0;
-	return sc_ext_put_note(&l->replicated, &note);
+	return sc_outage_put_note(outage, &l->replicated);
 }
 
 /* Those up to line LAST. BATCH, which may be NULL, has the rows that are about to be committed. */

@@ -31,7 +31,7 @@ static struct period find_known(struct sc_log *log, const struct sc_health *heal
 	struct sc_outage o;
 
 	while (sc_outages_next(&outages, &o)) {
-		if (known.from_us == INT64_MAX)
+		if (known.from_us == INT64_MAX && !o.copied)
 			known.from_us = sc_outage_precedes_log(&o) ? o.ended_us : o.began_us;
 		if (!o.ended_us && !health->retired)
 			known.until_us = now_us;

@@ -86,7 +86,7 @@ static int read_outages(struct timeline *t)
 	     rc == 0 && sc_outages_next(&rest, &outage);) {
 		if (!outage.ended_us && t->health->retired)
 			continue;
-		if (!t->known_us)
+		if (!t->known_us && !outage.copied)
 			t->known_us = outage.began_us;
 		if (!outage.ended_us)
 			t->known_until_us = t->now_us;

@@ -352,6 +352,8 @@ static int annotate(struct sc_intake *in, const struct sc_batch *b)
 {
 	int rc = report_handled(in);
 
+	if (rc == 0)
+		rc = sc_intake_store_outages(in, b);
 	if (rc == 0 && in->o->annotate)
 		rc = in->o->annotate(in->o->arg, b, &in->notes, in->err);
 	in->append_failed = in->append_failed || rc < 0;
@@ -408,6 +410,17 @@ static int renew_schema(struct sc_intake *in)
 	return rc;
 }
 
+/* Stores all rows and outages that were accepted. */
+static int flush(struct sc_intake *in)
+{
+	int rc = settle(in);
+
+	if (rc < 0 || in->append_failed)
+		return rc;
+	rc = commit_here(in, filling(in));
+	return rc < 0 ? rc : sc_intake_store_outages(in, filling(in));
+}
+
 static int take_line(struct sc_intake *in, struct sc_span raw)
 {
 	struct sc_batch_group line = {
@@ -420,6 +433,11 @@ static int take_line(struct sc_intake *in, struct sc_span raw)
 
 	if (sc_form_next(&in->form, &line.raw, in->err) < 0)
 		return refuse_line(in, raw, line.number, true);
+	rc = in->outages ? sc_intake_queue_outage(in, sc_json_trim(line.raw), line.number) : 0;
+	if (rc < 0)
+		return rc == SC_E_DATA ? refuse_line(in, raw, line.number, true) : rc;
+	if (rc == 1)
+		return sc_intake_outages_are_full(in->outages) ? flush(in) : 0;
 	rc = try_line(in, filling(in), &line, false, &row);
 	if (rc != SC_E_DATA)
 		return rc;
@@ -591,8 +609,13 @@ static int note_handled(struct sc_intake *in)
 {
 	if (in->job)
 		return 0;
-	if (!filling(in)->count)
+	if (!filling(in)->count) {
+		const int rc = sc_intake_store_outages(in, filling(in));
+
+		if (rc < 0)
+			return rc;
 		in->o->progress->handled = in->result->lines - in->discard;
+	}
 	return report_handled(in);
 }
 
@@ -655,10 +678,8 @@ static int step(struct sc_intake *in)
 static int finish(struct sc_intake *in, int rc)
 {
 	struct sc_err first = *in->err;
-	int rest = settle(in);
+	int rest = flush(in);
 
-	if (rest == 0 && !in->append_failed)
-		rest = commit_here(in, filling(in));
 	if (rc == 0 || rest == SC_E_DATA)
 		return rest; /* a line refused by a schema that came meanwhile stands before the other */
 	*in->err = first;

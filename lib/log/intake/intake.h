@@ -49,6 +49,7 @@ struct sc_intake_options {
 	enum sc_pairs pairs;
 	bool wrap;          /* a line that is not JSON is taken wrapped */
 	bool mirror;        /* keep the offsets, and the times of [offset,time,msg] lines */
+	bool copy_outages;  /* store the lines of log/report/outage_line.h as outages; excludes `annotate` */
 	const char *source; /* or NULL */
 	uint64_t if_next;
 	uint64_t batch_rows; /* 0 = SC_BATCH_ROWS */

@@ -176,6 +176,9 @@ int sc_intake_init(struct sc_intake *in, sc_batch_readd *readd)
 	in->done_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	if (in->done_fd < 0)
 		return sc_err_sys(in->err, SC_E_INTERNAL, errno, "cannot start");
+	in->outages = in->o->copy_outages ? sc_intake_outages_new() : NULL;
+	if (in->o->copy_outages && !in->outages)
+		return sc_err_nomem(in->err, "cannot start");
 	for (int i = 0; rc >= 0 && i < 2; i++) {
 		sc_batch_init(&in->batches[i], BATCH_MAX, readd, in);
 		rc = sc_batch_reload(&in->batches[i], *in->log, in->err);
@@ -192,6 +195,7 @@ void sc_intake_done(struct sc_intake *in)
 	sem_destroy(&in->start);
 	sem_destroy(&in->done);
 	sc_close(&in->done_fd);
+	sc_intake_outages_free(in->outages);
 	sc_bytes_done(&in->raw);
 	sc_bytes_done(&in->wrapped);
 	sc_bytes_done(&in->boxed);

@@ -20,6 +20,7 @@
 #include "log/batch.h"
 #include "log/gaps.h"
 #include "log/intake/intake.h"
+#include "log/report/outage_line.h"
 
 /* A row may come with white space. */
 #define SC_INTAKE_LINE_MAX(message_max) (2 * (size_t)(message_max) + 4096)
@@ -44,12 +45,13 @@ struct sc_intake {
 	bool advised;     /* the current refusal has a remedy from sc_intake_advise */
 	bool warned_size, warned_surrogate, warned_order, warned_record;
 	bool started; /* the stored offset of the source or mirror has been read */
-	bool warned_nested;
+	bool warned_nested, warned_outage;
 	uint64_t first_pair; /* the offset of line 1, if it is a pair that was stored whole */
 	enum { SC_MIRROR_EMPTY, SC_MIRROR_COPY, SC_MIRROR_IMPORT } mirror; /* as its first row decides */
 	int64_t latest_us; /* of an import: the latest time of the log and of the accepted lines */
 	struct sc_gaps gaps;
 	struct sc_form form;
+	struct sc_intake_outages *outages; /* with copy_outages */
 	uint64_t source_at, source_start;
 	uint64_t if_next;
 	struct sc_batch batches[2]; /* a group is a line, with its number */
@@ -94,6 +96,14 @@ void sc_intake_warn_line(const struct sc_intake *in, uint64_t number, const char
  * PARTS. 0: it is a bare row. SC_E_DATA: its form contradicts the options. */
 int sc_intake_unwrap(struct sc_intake *in, bool has_schema, uint64_t number,
 		     struct sc_line_parts *parts, struct sc_batch_row *row);
+
+/* As sc_outage_line_parse, for line NUMBER. */
+int sc_intake_queue_outage(struct sc_intake *in, struct sc_span text, uint64_t number);
+/* Stores those before the last row of BATCH, or all if it is empty. No job may be unsettled. */
+int sc_intake_store_outages(struct sc_intake *in, const struct sc_batch *batch);
+bool sc_intake_outages_are_full(const struct sc_intake_outages *outages);
+struct sc_intake_outages *sc_intake_outages_new(void);
+void sc_intake_outages_free(struct sc_intake_outages *outages);
 
 /* A mirror's times. An import is a mirror whose offsets are null. */
 int sc_intake_parse_time(const struct sc_line_parts *parts, int64_t *ret_us, struct sc_err *err);

@@ -92,6 +92,17 @@ static void warn_if_nested(struct sc_intake *in, struct sc_span text, uint64_t n
 			  "--mirror to keep its offset and time, " SC_LINE_TIMED_ADVICE);
 }
 
+static void warn_if_outage(struct sc_intake *in, struct sc_span text, uint64_t number)
+{
+	if (!in->o->warn_merged || in->warned_outage || !sc_outage_line_value(text).len)
+		return;
+	in->warned_outage = true;
+	sc_intake_warn_line(
+		in, number,
+		"it looks like a line of --outages and is treated as a message; use "
+		"--mirror, --pairs or --source to store it as an outage, or --bare to confirm");
+}
+
 static bool is_implied_pair(const struct sc_intake *in, bool has_schema, struct sc_span text,
 			    struct sc_line_parts *ret_parts)
 {
@@ -181,7 +192,10 @@ int sc_intake_unwrap(struct sc_intake *in, bool has_schema, uint64_t number,
 	if (in->o->pairs == SC_PAIRS_ALWAYS) {
 		if (read_required(in, row->json, parts, &time_us) < 0)
 			return SC_E_DATA;
-	} else if (in->o->pairs == SC_PAIRS_NEVER || row->json.data[0] != '[') {
+	} else if (in->o->pairs == SC_PAIRS_NEVER) {
+		return 0;
+	} else if (row->json.data[0] != '[') {
+		warn_if_outage(in, row->json, number);
 		return 0;
 	} else if (!is_implied_pair(in, has_schema, row->json, parts)) {
 		warn_if_nested(in, row->json, number);

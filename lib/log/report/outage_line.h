@@ -1,7 +1,7 @@
 /*
  * log/report/outage_line.h: an outage among rows, as {"sc_outage":{...}}, in a pipe or a WebSocket.
  *
- * Errors    SC_E_NOMEM.
+ * Errors    SC_E_NOMEM; SC_E_DATA for a malformed line.
  * Safety    any thread; no I/O.
  * Source    man/sc.7, "--outages"; man/sc-wire.7, "OUTAGES".
  */
@@ -15,6 +15,8 @@
 
 /* Appends the line that a reader prints, with its LF. It omits how the log came to know the outage. */
 int sc_outage_line_put(const struct sc_outage *outage, struct sc_bytes *out);
+/* 1: LINE is one, in any spelling, and gives a copied outage that borrows its key. 0: it is none. */
+int sc_outage_line_parse(struct sc_span line, struct sc_outage *ret_outage, struct sc_err *err);
 
 /* The value in a line that sc wrote, which has no LF; empty for any other line. */
 static inline struct sc_span sc_outage_line_value(struct sc_span line)

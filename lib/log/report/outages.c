@@ -10,6 +10,7 @@
 #include "base/file.h"
 #include "base/jsonw.h"
 #include "base/parse.h"
+#include "log/format/block.h"
 #include "log/meta.h"
 #include "log/reader.h"
 #include "log/report/losses.h"
@@ -26,9 +27,9 @@
 struct entry {
 	int64_t began_us, ended_us;
 	int64_t order_us;
-	uint64_t next_offset, last_offset;
+	uint64_t next_offset, last_offset, revised_offset;
 	uint64_t dropped_first; /* of a loss in that state, or 0 */
-	bool merged, is_loss;
+	bool merged, is_loss, copied;
 	bool is_start, is_disconnect; /* if it is also `merged`, it is a revision */
 	struct sc_span line;          /* empty if it has to be formatted again */
 };
@@ -81,6 +82,28 @@ int sc_outage_put(const struct sc_outage *o, struct sc_bytes *out)
 	if (w.error)
 		return w.error;
 	return sc_bytes_putf(out, "%s\n", check_of(sc_span_skip(sc_bytes_span(out), start), check));
+}
+
+int sc_outage_put_note(const struct sc_outage *o, struct sc_bytes *notes)
+{
+	struct sc_note note = { .name = SC_SPAN(SC_NOTE_OUTAGE) };
+	struct sc_bytes line = SC_OUTAGES_TEXT;
+	int rc = sc_outage_put(o, &line);
+
+	if (rc == 0 && line.len - 1 > SC_NOTE_MAX) {
+		struct sc_outage brief = *o;
+
+		brief.key.len = 0;
+		brief.reason[0] = '\0';
+		sc_bytes_clear(&line);
+		rc = sc_outage_put(&brief, &line);
+	}
+	if (rc == 0) {
+		note.value = sc_span(line.data, line.len - 1);
+		rc = sc_ext_put_note(notes, &note);
+	}
+	sc_bytes_done(&line);
+	return rc;
 }
 
 static bool get_time(const struct sc_json *root, const char *name, int64_t *ret_us)
@@ -140,28 +163,35 @@ int sc_outages_check(const struct sc_log *log, struct sc_span text, struct sc_er
 	return 0;
 }
 
-bool sc_outage_parse(struct sc_span line, struct sc_outage *ret_outage)
+bool sc_outage_read_members(const struct sc_json *object, struct sc_outage *ret_outage)
 {
 	struct sc_outage o = { .began_us = 0 };
-	struct sc_json root, key;
+	struct sc_json key;
 
-	if (!is_intact(line) || sc_json_scan(line, &root, NULL) < 0 ||
-	    !get_time(&root, "began", &o.began_us))
+	if (!get_time(object, "began", &o.began_us))
 		return false;
-	get_time(&root, "ended", &o.ended_us);
-	get_time(&root, "connected", &o.connected_us);
-	sc_json_get_text(&root, "kind", o.kind, sizeof(o.kind));
-	sc_json_get_text(&root, "reason", o.reason, sizeof(o.reason));
-	sc_json_get_u64(&root, "next_offset", &o.next_offset);
-	sc_json_get_u64(&root, "last_offset", &o.last_offset);
-	sc_json_get_u64(&root, "revised_offset", &o.revised_offset);
-	o.copied = sc_json_get_true(&root, "copied");
-	o.resumed = sc_json_get_true(&root, "resumed");
-	o.confirmed = sc_json_get_true(&root, "confirmed");
-	if (sc_json_get(&root, "key", &key))
+	get_time(object, "ended", &o.ended_us);
+	get_time(object, "connected", &o.connected_us);
+	sc_json_get_text(object, "kind", o.kind, sizeof(o.kind));
+	sc_json_get_text(object, "reason", o.reason, sizeof(o.reason));
+	sc_json_get_u64(object, "next_offset", &o.next_offset);
+	sc_json_get_u64(object, "last_offset", &o.last_offset);
+	sc_json_get_u64(object, "revised_offset", &o.revised_offset);
+	o.copied = sc_json_get_true(object, "copied");
+	o.resumed = sc_json_get_true(object, "resumed");
+	o.confirmed = sc_json_get_true(object, "confirmed");
+	if (sc_json_get(object, "key", &key))
 		o.key = key.text;
 	*ret_outage = o;
 	return true;
+}
+
+bool sc_outage_parse(struct sc_span line, struct sc_outage *ret_outage)
+{
+	struct sc_json root;
+
+	return is_intact(line) && sc_json_scan(line, &root, NULL) == 0 &&
+	       sc_outage_read_members(&root, ret_outage);
 }
 
 bool sc_outages_next(struct sc_span *lines, struct sc_outage *ret_outage)
@@ -235,6 +265,8 @@ static int read_entries(struct sc_span text, struct entries *list)
 				.ended_us = o.ended_us ? o.ended_us : INT64_MAX,
 				.next_offset = o.next_offset,
 				.last_offset = MAX(o.last_offset, o.next_offset),
+				.revised_offset = o.revised_offset,
+				.copied = o.copied,
 				.dropped_first = first_dropped(&o),
 				.merged = o.last_offset != 0,
 				.is_loss = !strcmp(o.kind, SC_LOSS_KIND),
@@ -347,6 +379,9 @@ static void merge_near(struct entries *list, int64_t distance_us, size_t target)
 					.ended_us = MAX(last->ended_us, e->ended_us),
 					.next_offset = MIN(last->next_offset, e->next_offset),
 					.last_offset = MAX(last->last_offset, e->last_offset),
+					.revised_offset = MAX(last->revised_offset,
+							      e->revised_offset),
+					.copied = last->copied || e->copied,
 					.merged = true };
 	}
 	list->count = kept;
@@ -371,7 +406,11 @@ static int put_entry(const struct entry *e, struct sc_bytes *out)
 					  .began_us = e->began_us,
 					  .ended_us = e->ended_us,
 					  .next_offset = e->next_offset,
-					  .last_offset = e->last_offset };
+					  .last_offset = e->last_offset,
+					  .revised_offset = e->revised_offset > e->last_offset
+								    ? e->revised_offset
+								    : 0,
+					  .copied = e->copied };
 
 	return e->line.len ? SC_BYTES_JOIN(out, e->line, SC_SPAN("\n"))
 			   : sc_outage_put(&merged, out);
@@ -509,9 +548,10 @@ static bool may_have_captured(const struct sc_log *log)
 	struct sc_err ignored;
 	const int rc = sc_outages_load(log, &text, &ignored);
 	struct sc_span rest = sc_bytes_span(&text);
-	const bool may_have = rc < 0 || sc_outages_next(&rest, &outage) ||
-			      sc_outages_check(log, sc_bytes_span(&text), &ignored) < 0;
+	bool may_have = rc < 0 || sc_outages_check(log, sc_bytes_span(&text), &ignored) < 0;
 
+	while (!may_have && sc_outages_next(&rest, &outage))
+		may_have = !outage.copied;
 	sc_bytes_done(&text);
 	return may_have;
 }

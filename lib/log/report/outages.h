@@ -43,6 +43,10 @@ struct sc_outage {
 int sc_outage_put(const struct sc_outage *outage, struct sc_bytes *out);
 struct sc_jsonw;
 void sc_outage_put_members(const struct sc_outage *outage, struct sc_jsonw *w);
+/* Appends it to the NOTES of a commit, for the replicas. */
+int sc_outage_put_note(const struct sc_outage *outage, struct sc_bytes *notes);
+/* False if OBJECT has no beginning. Other members that are absent or invalid are zero. */
+bool sc_outage_read_members(const struct sc_json *object, struct sc_outage *ret_outage);
 /* What an interrupted append leaves is not damaged. */
 bool sc_outage_is_damaged(struct sc_span line);
 /* False if LINE is damaged. The key borrows from it. */
