@@ -9,7 +9,7 @@ _sc_sub() {
 	elif [[ $prev == '=' ]]; then
 		prev=${COMP_WORDS[COMP_CWORD - 2]}
 	fi
-		options='--from --to -S --since -U --until -N --last -n --count -w --where --unique --unique-within --latest --until-end --until-idle -o --offset -a --after --at -C --catch-up -A --archive --catch-up-rounds --archive-ca -p --payload -t --times --speed -F --filter --contiguous --events -c --cursor --start -e --exec --exec-rows --exec-retries --exec-skip --exec-timeout --ack-fd --name --cursor-uri --upload-every --protocol --live -H --header --header-file -T --token-file --user-file --origin --subprotocol --user-agent --ca --cert --key --server-name -k --insecure --proxy --connect-timeout -z --compress --upgrade-timeout --ping --pong-timeout -i --idle --max-message --read-ahead --retry --retry-for --retry-wait --retry-refused -v --verbose -q --quiet --json --options-file -h --help --version'
+		options='--from --to -S --since -U --until -N --last -n --count -w --where --unique --unique-within --latest --until-end --until-idle -o --offset -a --after --at -C --catch-up -A --archive --catch-up-rounds --archive-ca -p --payload -t --times --outages --speed -F --filter --contiguous --events -c --cursor --start -e --exec --exec-rows --exec-retries --exec-skip --exec-timeout --ack-fd --name --cursor-uri --upload-every --protocol --live -H --header --header-file -T --token-file --user-file --origin --subprotocol --user-agent --ca --cert --key --server-name -k --insecure --proxy --connect-timeout -z --compress --upgrade-timeout --ping --pong-timeout -i --idle --max-message --read-ahead --retry --retry-for --retry-wait --retry-refused -v --verbose -q --quiet --json --options-file -h --help --version'
 		paths=0
 		case $prev in
 		--from) kind=words words='earliest' ;;

@@ -233,7 +233,7 @@ class Trial:
         self.send_rest()
         self.job.open_gate()
         if self.case.sink == "sc-pub":  # a producer keeps retrying
-            self.run_until(lambda: NO_SPACE in self.job.errors, "sc-pub reports the full disk")
+            self.run_until(lambda: "cannot store rows" in self.job.errors, "sc-pub reports the full disk")
         else:
             self.run_until(lambda: self.full_runs >= 3, "three runs fail on the full disk")
             check(NO_SPACE in self.job.errors, "the full disk is not reported")
