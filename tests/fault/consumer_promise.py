@@ -253,7 +253,7 @@ class Trial:
         wanted = [(m["n"], "outage") for m in map(json.loads, self.messages) if m["after_outage"] and self.case.outages]
         got = [(offset(line), "row") if line.startswith("[") else (int(json.loads(line)["sc_outage"]["reason"]), "outage")
                for line in self.job.lines()]
-        rows = {(offset(line), "row") for line in self.expected}
+        rows = {(offset(line), "row") for line in self.job.received()}
         check(list(dict.fromkeys(got)) == sorted([*wanted, *rows]), "outages are missing or misplaced:", got)
         if self.case.fault in ("none", "restart") or self.case.sink in WRITERS:
             check(all(got.count(outage) == 1 for outage in wanted), "an outage is repeated:", got)

@@ -8,11 +8,14 @@
 #include "base/file.h"
 #include "log/meta.h"
 
-static int cannot_read(const char *path, struct sc_err *err)
+static int cannot_read(struct sc_outage_tail *t, const char *path, struct sc_err *err)
 {
-	if (errno == ENOENT)
+	const int errnum = errno;
+
+	sc_outage_tail_done(t);
+	if (errnum == ENOENT)
 		return 0;
-	sc_err_sys(err, errno == EACCES ? SC_E_NOAUTH : SC_E_IO, errno, "cannot read");
+	sc_err_sys(err, errnum == EACCES ? SC_E_NOAUTH : SC_E_IO, errnum, "cannot read");
 	return sc_err_on(err, "file", path);
 }
 
@@ -26,7 +29,7 @@ int sc_outage_tail_read(struct sc_outage_tail *t, const struct sc_log *log, stru
 	sc_bytes_clear(lines);
 	sc_log_file(log, path, SC_OUTAGES_FILE);
 	if (stat(path, &st) < 0)
-		return cannot_read(path, err);
+		return cannot_read(t, path, err);
 	if (sc_stat_same(&st, &t->seen))
 		return 0;
 	if (!t->is_open || st.st_ino != t->seen.st_ino || st.st_size < t->position) {
@@ -35,7 +38,7 @@ int sc_outage_tail_read(struct sc_outage_tail *t, const struct sc_log *log, stru
 		t->is_open = t->fd >= 0;
 	}
 	if (!t->is_open || fstat(t->fd, &st) < 0 || lseek(t->fd, t->position, SEEK_SET) < 0)
-		return cannot_read(path, err);
+		return cannot_read(t, path, err);
 	rc = sc_read_fd(t->fd, path, lines, err);
 	if (rc < 0)
 		return rc;
