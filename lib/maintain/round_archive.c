@@ -53,12 +53,20 @@ static bool was_handed_over(struct sc_round *r)
 	       sc_archive_state(sc_archive_of(t->archiver)).lost_ownership;
 }
 
+static int send_outages(void *arg, struct sc_err *err)
+{
+	struct sc_round *r = arg;
+
+	return sc_archive_outages_send(r->target->archiver, &r->sides, err);
+}
+
 /* What is in journals, when it is asked for and due, or NOW. */
 static int ship_run(struct sc_round *r, bool now, struct sc_err *err)
 {
 	struct sc_archive_options options = { .arg = r,
 					      .step = on_ship,
 					      .progress = on_ship_progress,
+					      .before_rows = send_outages,
 					      .damage = &r->target->damage };
 	struct sc_round_target *t = r->target;
 	int64_t now_us = sc_mono_us();
@@ -615,6 +623,7 @@ int sc_round_archive(struct sc_round *r, struct sc_err *err)
 	const struct sc_archive_options options = { .arg = r,
 						    .step = on_archive_step,
 						    .progress = sc_round_progress,
+						    .before_rows = send_outages,
 						    .now_us = r->now_us,
 						    .limits = &r->limits,
 						    .damage = &r->target->damage };

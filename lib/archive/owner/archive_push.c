@@ -477,6 +477,8 @@ int sc_archive_push(struct sc_archiver *archiver, const struct sc_archive_option
 		rc = sc_holdings_candidates(archive, &items, &count, err);
 	if (rc == 0)
 		rc = unfold_due(archive, options, items, count, err);
+	if (rc == 0 && count && options->before_rows)
+		rc = options->before_rows(options->arg, err);
 	if (rc == 0)
 		rc = push_all(archiver, options, items, count, &stopped, &offline, err);
 	if (rc == 0 && writes && !stopped)

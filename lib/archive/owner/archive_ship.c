@@ -196,8 +196,10 @@ static int ship_piece(struct sc_archiver *archiver, const struct sc_piece *piece
 					.epoch = sc_archive_tag(&archiver->archive),
 					.bytes = piece->to - piece->from,
 					.piece = true };
-	int rc = archiver->archive.dry ? 1 : put_piece(archiver, piece, &item, err);
+	int rc = o->before_rows ? o->before_rows(o->arg, err) : 0;
 
+	if (rc == 0)
+		rc = archiver->archive.dry ? 1 : put_piece(archiver, piece, &item, err);
 	if (rc != 1)
 		return rc;
 	archiver->shipped_next = sc_archive_past(&archiver->archive.epoch, piece->last + 1);

@@ -98,6 +98,7 @@ struct sc_archive_options {
 	int64_t now_us;           /* 0 = the clock's */
 	struct sc_limits *limits; /* from which sc_archive_keep's are derived; NULL: they are final */
 	const struct sc_damage *damage; /* local files to skip, or to upload as they are; may be NULL */
+	int (*before_rows)(void *arg, struct sc_err *err); /* once rows are chosen for an upload; may be NULL */
 };
 /*
  * Begins a round that is to delete the local rows [FROM, END), which may be empty. It lists every

@@ -2,6 +2,8 @@
 #ifndef SC_ARCHIVE_OWNER_OWNER_INTERNAL_H
 #define SC_ARCHIVE_OWNER_OWNER_INTERNAL_H
 
+#include <sys/stat.h>
+
 #include "archive/compare/compare_internal.h"
 #include "archive/owner/gate.h"
 #include "archive/owner/verify.h"
@@ -16,6 +18,8 @@ struct sc_archiver {
 	uint64_t pending;         /* for the head that is being published */
 	bool unswept;             /* unfinished uploads are removed before the next segment goes up */
 	bool outages_synced;      /* since the handle was opened */
+	struct stat outages_seen; /* the log's file at the last sc_archive_outages_send */
+	uint32_t outages_sent;    /* its hash, until the log records that; or 0 */
 	/* shipping */
 	uint64_t listing;         /* the value of archive.listings for which the next two hold */
 	uint64_t shipped_next;    /* all rows below are there; 0: to be found out */

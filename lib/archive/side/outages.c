@@ -3,6 +3,7 @@
 
 #include "archive/owner/owner_internal.h"
 #include "archive/side/refused.h"
+#include "base/file.h"
 #include "log/report/outages.h"
 #include "log/report/side.h"
 #include "log/stored.h"
@@ -20,6 +21,8 @@ int sc_archive_outages_fetch(struct sc_archive *archive, struct sc_err *err)
 	sc_bytes_done(&text);
 	return rc;
 }
+
+#define PLACE_SIZE (SC_ARCHIVE_URL_SIZE + 24)
 
 static uint64_t hash_of(const struct sc_bytes *text)
 {
@@ -139,13 +142,51 @@ static bool may_have_hole(const struct sc_archive *archive)
 	return false;
 }
 
+static int read_state(struct sc_archive *archive, char ret_place[PLACE_SIZE], uint64_t *ret_saved)
+{
+	snprintf(ret_place, PLACE_SIZE, "%llu %s", (unsigned long long)archive->epoch.epoch,
+		 archive->url);
+	return sc_stored_read_numbers(archive->log, SC_SIDES_STATE, ret_place, ret_saved, 1);
+}
+
+int sc_archive_outages_send(struct sc_archiver *archiver, struct sc_sides_report *report,
+			    struct sc_err *err)
+{
+	struct sc_archive *archive = &archiver->archive;
+	struct sc_bytes text = SC_OUTAGES_TEXT, own = text;
+	char path[PATH_MAX], place[PLACE_SIZE];
+	struct sc_err why;
+	struct stat st;
+	uint64_t saved;
+	uint32_t hash;
+	int rc;
+
+	sc_log_file(archive->log, path, SC_OUTAGES_FILE);
+	if (archive->dry || !sc_archive_owns(archive) || stat(path, &st) < 0 ||
+	    sc_stat_same(&st, &archiver->outages_seen))
+		return 0;
+	(void)read_state(archive, place, &saved);
+	rc = sc_outages_load(archive->log, &own, &why);
+	hash = hash_of(&own) >> 32;
+	if (rc == 0 && own.len && hash != saved >> 32 && hash != archiver->outages_sent) {
+		rc = exchange(archiver, true, &text, report, &why);
+		archiver->outages_sent = rc == 0 ? hash_of(&text) >> 32 : 0;
+	}
+	if (rc == 0)
+		archiver->outages_seen = st;
+	sc_bytes_done(&text);
+	sc_bytes_done(&own);
+	/* A fault of this file must not keep rows from their second copy. sc_archive_sides_sync reports it. */
+	return rc == SC_E_TIMEOUT || rc == SC_E_UNAVAILABLE ? sc_archive_pass(rc, &why, err) : 0;
+}
+
 int sc_archive_sides_sync(struct sc_archiver *archiver, bool verify, struct sc_sides_report *report,
 			  struct sc_err *err)
 {
 	struct sc_archive *archive = &archiver->archive;
 	/* The log may be an older copy of the owner, which has given rows up since. */
 	const bool may_lack_loss = !archiver->outages_synced && may_have_hole(archive);
-	char place[SC_ARCHIVE_URL_SIZE + 24];
+	char place[PLACE_SIZE];
 	uint32_t outages, refused;
 	uint64_t saved, now;
 	bool force;
@@ -153,10 +194,9 @@ int sc_archive_sides_sync(struct sc_archiver *archiver, bool verify, struct sc_s
 
 	if (!sc_archive_owns(archive) && !archive->dry)
 		return 0;
-	snprintf(place, sizeof(place), "%llu %s", (unsigned long long)archive->epoch.epoch,
-		 archive->url);
-	stored = sc_stored_read_numbers(archive->log, SC_SIDES_STATE, place, &saved, 1);
-	outages = saved >> 32;
+	stored = read_state(archive, place, &saved);
+	outages = archiver->outages_sent ? archiver->outages_sent : saved >> 32;
+	archiver->outages_sent = 0;
 	refused = (uint32_t)saved;
 	force = verify || stored < 0 || stored == SC_STORED_DAMAGED;
 	rc = sync_outages(archiver, force || may_lack_loss, &outages, report, err);

@@ -30,6 +30,8 @@ int sc_archive_refused_sync(struct sc_archiver *archiver, bool verify, struct sc
 
 /* Adds the archive's outages to the file of its log. */
 int sc_archive_outages_fetch(struct sc_archive *archive, struct sc_err *err);
+/* Uploads new outages ahead of their rows. It fails only if the archive is unreachable. */
+int sc_archive_outages_send(struct sc_archiver *archiver, struct sc_sides_report *report, struct sc_err *err);
 /*
  * The owner makes both copies their union, and also uploads the set-aside messages.
  * Without VERIFY, unchanged files cause no request, except one per handle if the archive may have a hole.
