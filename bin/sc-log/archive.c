@@ -3,6 +3,7 @@
 
 #include "base/file.h"
 #include "history/history.h"
+#include "history/outages.h"
 #include "overview.h"
 #include "sc-log.h"
 
@@ -125,7 +126,21 @@ static int read_description(struct sc_archive *archive, struct description *d, s
 	return rc;
 }
 
-static void print_json(const char *place, const struct description *d)
+/* A failure is only a warning, so that the rest of the report is printed. */
+static struct sc_bytes read_outages(struct sc_history *history)
+{
+	struct sc_bytes text = SC_OUTAGES_TEXT;
+	struct sc_err err;
+
+	if (sc_history_outages(history, &text, &err) < 0) {
+		sc_say_warning(&err);
+		if (sc_outages_normalize(&text, &err) < 0) /* a download may be incomplete */
+			sc_bytes_clear(&text);
+	}
+	return text;
+}
+
+static void print_json(const char *place, struct sc_history *history, const struct description *d)
 {
 	const struct sc_archive_state *s = &d->state;
 	struct sc_jsonw w = sc_jsonw_file(stdout);
@@ -145,6 +160,7 @@ static void print_json(const char *place, const struct description *d)
 	sc_jsonw_span_or_null(&w, "host", sc_span_str(s->host));
 	sc_jsonw_raw(&w, "schema", d->schema.len ? d->schema : SC_SPAN("null"));
 	sc_retention_put(&d->settings.retention, &w);
+	put_outages(read_outages(history), &w);
 	sc_jsonw_finish_line(&w);
 }
 
@@ -154,7 +170,7 @@ static void print_row(const char *label, uint64_t offset, int64_t time_us)
 	       time_us ? TIME_TEXT(time_us) : "an unknown time");
 }
 
-static void print_text(const struct description *d)
+static void print_text(struct sc_history *history, const struct description *d)
 {
 	const struct sc_archive_state *s = &d->state;
 
@@ -168,6 +184,7 @@ static void print_text(const struct description *d)
 		print_row("first        ", s->first_offset, d->first_us);
 		print_row("last         ", s->last_offset, d->last_us);
 	}
+	print_outages(read_outages(history));
 	if (s->host[0]) {
 		fputs("owner        a log on ", stdout);
 		print_inline(stdout, s->host, 0);
@@ -217,13 +234,13 @@ int print_archive_info(const char *place, bool json, struct overview *list, stru
 	if (rc == 0)
 		rc = read_description(archive, &d, err);
 	if (rc == 0 && json)
-		print_json(place, &d);
+		print_json(place, history, &d);
 	else if (rc == 0 && list && display_is_terminal())
 		add_to_table(list, place, &d);
 	else if (rc == 0 && list)
 		print_summary(place, &d);
 	else if (rc == 0)
-		print_text(&d);
+		print_text(history, &d);
 	sc_settings_done(&d.settings);
 	sc_history_close(history);
 	return rc;

@@ -285,10 +285,8 @@ static struct sc_bytes read_outages(struct sc_log *log)
 	return text;
 }
 
-static void put_outages(struct sc_log *log, struct sc_jsonw *w)
+void put_outages(struct sc_bytes text, struct sc_jsonw *w)
 {
-	struct sc_bytes text = read_outages(log);
-
 	sc_jsonw_array(w, "outages");
 	for (struct sc_span rest = sc_bytes_span(&text); rest.len;)
 		sc_jsonw_raw(w, NULL, sc_span_split(&rest, '\n'));
@@ -349,7 +347,7 @@ static void add_outage(struct display_table *table, const struct sc_outage *o)
 	display_table_add(table, cells);
 }
 
-static void print_outages(struct sc_log *log)
+void print_outages(struct sc_bytes text)
 {
 	static const struct display_column columns[] = {
 		{ "BEGAN", DISPLAY_TEXT },      { "LASTED", DISPLAY_NUMBER },
@@ -357,7 +355,6 @@ static void print_outages(struct sc_log *log)
 		{ "", DISPLAY_NOTE },           { .title = NULL },
 	};
 	struct display_table table = { .columns = columns, .indent = 2 };
-	struct sc_bytes text = read_outages(log);
 	struct sc_span rest = sc_bytes_span(&text);
 	size_t count = 0;
 
@@ -484,7 +481,7 @@ static int put_info(struct sc_log *log, const struct sc_log_state *s, const stru
 	put_integrity(log, a->url, &w);
 	put_table(log, &w);
 	put_losses(log, &w);
-	put_outages(log, &w);
+	put_outages(read_outages(log), &w);
 	put_health(log, &a->verdict.health, verdict_word(&a->verdict), &w);
 	sc_jsonw_array(&w, "schemas");
 	sc_jsonw_check(&w, sc_log_schemas(log, put_schema, &w, err));
@@ -533,7 +530,7 @@ static void print_text(struct sc_log *log, const struct sc_log_state *s,
 	print_integrity(log, a->url);
 	print_table(log);
 	print_losses(log);
-	print_outages(log);
+	print_outages(read_outages(log));
 	print_health(log, &a->verdict.health, verdict_word(&a->verdict));
 	display_field("message max", "%s",
 		      display_is_terminal() ? BYTES_TEXT(sc_log_message_max(log))

@@ -166,6 +166,10 @@ int run_revive(const void *given, char *const *operands, struct sc_err *err);
 int run_source(const void *given, char *const *operands, struct sc_err *err);
 int run_reindex(const void *given, char *const *operands, struct sc_err *err);
 
+/* info.c: both free TEXT, the normalized outages. */
+void put_outages(struct sc_bytes text, struct sc_jsonw *w);
+void print_outages(struct sc_bytes text);
+
 /* archive.c: info and verify for the archive at PLACE. LIST is that of its directory, or NULL. */
 struct overview;
 int print_archive_info(const char *place, bool json, struct overview *list, struct sc_err *err);

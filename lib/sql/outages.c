@@ -1,5 +1,6 @@
 /* outages.c: the outages of a log or an archive, as a view. */
 #include "history/outages.h"
+#include "history/source.h"
 #include "log/report/outages.h"
 #include "sql/sql_internal.h"
 
@@ -8,6 +9,35 @@
 	"[{\"kind\":\"VARCHAR\",\"began\":\"TIMESTAMPTZ\",\"ended\":\"TIMESTAMPTZ\"," \
 	"\"next_offset\":\"UBIGINT\",\"last_offset\":\"UBIGINT\",\"key\":\"JSON\",\"reason\":" \
 	"\"VARCHAR\"}]"
+
+/* As after a replay of all the view's rows. */
+static void warn_of_outages(const struct sc_sql_view *view)
+{
+	const struct sc_sql_options *o = view->sql->options;
+	struct sc_replay replay = { .rows = &o->rows, .count = 1, .warn = o->store.warn };
+	struct sc_source source = { .o = &replay,
+				    .history = view->history,
+				    .from = view->from,
+				    .end = view->end,
+				    .gaps.next = view->end,
+				    .done = true };
+
+	replay.sources = &source;
+	sc_history_warn_of_outages(&replay, false);
+}
+
+static void warn_if_unrecorded(const struct sc_sql_view *view, const char *name,
+			       struct sc_span lines)
+{
+	struct sc_outage outage;
+	struct sc_err warning;
+
+	if (sc_outages_next(&lines, &outage))
+		return;
+	sc_err_set(&warning, SC_E_REFUSED, "cannot list outages in", SC_OUTAGES_NO_RECORD);
+	sc_err_on(&warning, "view", name);
+	view->sql->options->store.warn(&warning);
+}
 
 /* It is in a schema that is searched last, so a query may use the name for a table of its own. */
 int sc_sql_outages_define(struct sc_sql_view *view, const char *query, struct sc_err *err)
@@ -18,12 +48,16 @@ int sc_sql_outages_define(struct sc_sql_view *view, const char *query, struct sc
 	int rc;
 
 	snprintf(name, sizeof(name), "%s" SUFFIX, view->name);
-	if (!strcasestr(query, name))
+	if (!strcasestr(query, name)) {
+		warn_of_outages(view);
 		return 0;
+	}
 	for (size_t i = 0; i < view->sql->options->input_count; i++)
 		if (!strcasecmp(view->sql->options->inputs[i].name, name))
 			return 0;
 	rc = sc_history_outages(view->history, &lines, err);
+	if (rc == 0)
+		warn_if_unrecorded(view, name, sc_bytes_span(&lines));
 	for (size_t i = 0; i < lines.len; i++)
 		if (lines.data[i] == '\n')
 			lines.data[i] = i + 1 < lines.len ? ',' : ' ';

@@ -226,7 +226,7 @@ int sc_sql_pipes_hide(struct sc_sql *sql, struct sc_err *err);
 /* An error if DuckDB has tried to read one of those; otherwise RC. */
 int sc_sql_pipes_check(struct sc_sql *sql, int rc, struct sc_err *err);
 
-/* outages.c: defines the view NAME_outages, if QUERY may use it. */
+/* outages.c: defines the view NAME_outages, if QUERY may use it, and otherwise warns of them. */
 int sc_sql_outages_define(struct sc_sql_view *view, const char *query, struct sc_err *err);
 
 /* regions.c */

@@ -10,7 +10,7 @@ teardown() { sc_teardown; }
 @test "01: record a feed, and export its bars as chapter 6 advises" {
 	follow_guide 01-record.md
 	guide print 06-replay.md 'Export minute bars' |
-		sed -E "s,data/trades,data/feed,; s/\((price|amount)/(data.\1/g; s/FROM log/& WHERE event = 'trade'/" | sh -e
+		sed -E "s,data/trades,data/feed,; s/\((price|amount)/(data.\1/g; s/FROM log /&WHERE event = 'trade' /" | sh -e
 	[[ $(sed -n 2p bars.csv | cut -d, -f2) == 83942.45 ]]
 }
 

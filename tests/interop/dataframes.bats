@@ -28,7 +28,7 @@ export_command() { block 1 | sed -n '/^sc-sql/,$p'; }
 	python3 - "$SC_ROOT/man/guide/bars.png" <<-'END'
 		import sys
 		from bars import bars, pd, plt
-		sql = pd.read_csv("bars.csv", index_col="minute", parse_dates=True).drop(columns="volume")
+		sql = pd.read_csv("bars.csv", index_col="minute", parse_dates=True).drop(columns=["volume", "partial"])
 		assert len(bars) == 60
 		assert list(bars.itertuples()) == list(sql.itertuples())
 		assert (plt.imread("bars.png") == plt.imread(sys.argv[1])).all()
