@@ -107,8 +107,10 @@ static void on_silence(void *arg)
 /* A consumer may read one row, acknowledge it once and exit. It must not get that row in every run. */
 void sc_acks_end(struct sc_acks *a)
 {
-	const struct split_row *row = open_row(a);
+	const struct split_row *row;
 
+	sc_input_read_now(a->input); /* a write may have failed before its last lines were read */
+	row = open_row(a);
 	sc_timer_stop(a->silence);
 	sc_output_finish(a->output);
 	if (!row || row->acks > 1 || a->is_by_line || sc_output_taken(a->output) < row->offset)

@@ -29,7 +29,7 @@ teardown() { sc_teardown; }
 	start alert sh alert
 	wait_for test -s live.cursor
 	printf '%s\n' '{"s":"BTC"}' '{"s":"BTC","p":"'{99,200,201}'"}' | sc-log append -q data/market
-	wait_for grep -x 35 live.cursor
+	wait_for grep -x 38 live.cursor
 	[[ $(<alert.out) == 'BTC is at 200' ]]
 }
 

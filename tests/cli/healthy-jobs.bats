@@ -76,6 +76,21 @@ poll() { # RESPONSE
 	healthy '{"from":"r"} {"from":"w"}' shell 'sc-log read -q t -p | sort'
 }
 
+@test "--outages on a log that has had none" {
+	add t 1
+	serve server t
+	every_reader '[1,1]' --from 1 --outages --contiguous
+}
+
+@test "a consumer that acknowledges a row of several lines once, or only needs to know of it" {
+	add t '[1,2]'
+	serve server t
+	mkfifo acks
+	job="sc-sub -q $url/t --from 1 --until-end --payload --filter .[]"
+	healthy '1 2' shell "$job --ack-fd 4 4<acks | { head -n 2; echo 1 >&5; } 5>acks"
+	healthy 'ran' shell "$job --exec 'echo ran'"
+}
+
 @test "a feed that pauses overnight" {
 	overnight
 	serve server t

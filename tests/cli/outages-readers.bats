@@ -98,9 +98,9 @@ all_give() { for reader in read_log catchup sub; do gives "$1" "$reader" "${@:2}
 
 @test "an outage needs no acknowledgement, but must be read" {
 	mkfifo acks
-	job() { read_log --cursor c --outages --where '. == 1' --ack-fd 4 4<acks; }
-	job | { read -r && echo 1; } >acks
-	[[ $(<c) == 1 ]]
+	job() { read_log --cursor c --outages --where '. == 2' --ack-fd 4 4<acks; }
+	job | { read -r && echo 2; } >acks
+	[[ $(<c) == 2 ]]
 	job | cat 5>acks >out
 	shows 'disconnect@3 gap@6 start@6' out
 	[[ $(<c) == 9 ]]

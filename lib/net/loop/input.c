@@ -107,6 +107,12 @@ int sc_input_resume(struct sc_input *in, struct sc_err *err)
 	return sc_watch_new(in->loop, in->fd, SC_READABLE, on_readable, in, &in->watch, err);
 }
 
+void sc_input_read_now(struct sc_input *in)
+{
+	if (in->watch && sc_input_unread(in))
+		on_readable(in, SC_READABLE);
+}
+
 void sc_input_pause(struct sc_input *in)
 {
 	sc_watch_free(in->watch);

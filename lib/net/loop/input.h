@@ -38,6 +38,8 @@ void sc_input_close(struct sc_input *input);
 /* Both are idempotent and call no hook. */
 int sc_input_resume(struct sc_input *input, struct sc_err *err);
 void sc_input_pause(struct sc_input *input);
+/* Unless it is paused, reads what is waiting, as the loop would in its next turn. */
+void sc_input_read_now(struct sc_input *input);
 
 /* Returns false if no complete line is buffered. */
 bool sc_input_next(struct sc_input *input, struct sc_input_line *ret_line);

@@ -143,6 +143,28 @@ TEST(a_command_that_does_not_read_is_no_fault)
 	close_world(&w);
 }
 
+TEST(an_acknowledgement_counts_although_the_next_write_fails_first)
+{
+	int acks[2], out[2];
+	struct sc_err err;
+	struct world w;
+
+	CHECK(pipe(acks) == 0 && pipe(out) == 0);
+	open_world(&w, (struct sc_sink_options){ .fd = out[1], .name = "pipe", .ack_fd = acks[0] });
+	CHECK_INT(sc_sink_put(w.sink, SC_SPAN("[1,1]\n"), 1, &err), 0);
+	CHECK(sc_sink_push(w.sink));
+	CHECK(write(acks[1], "1\n", 2) == 2);
+	signal(SIGPIPE, SIG_IGN);
+	close(out[0]);
+	CHECK_INT(sc_sink_put(w.sink, SC_SPAN("[2,2]\n"), 2, &err), 0);
+	CHECK(!sc_sink_push(w.sink));
+	CHECK_INT(sc_sink_done(w.sink), 1);
+	close_world(&w);
+	close(out[1]);
+	close(acks[0]);
+	close(acks[1]);
+}
+
 TEST(acknowledgements_say_what_is_done)
 {
 	int acks[2], out = open("/dev/null", O_WRONLY);
