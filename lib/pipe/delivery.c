@@ -41,8 +41,9 @@ struct sc_delivery {
 	int64_t outages_until_us;
 	uint64_t first_key;
 	uint64_t rejected; /* rows that the filter or the sink failed on */
-	bool failed;       /* the consumer */
-	bool left;         /* it closed its pipe, which is no error for the program */
+	bool has_acks;
+	bool failed; /* the consumer */
+	bool left;   /* it closed its pipe, which is no error for the program */
 };
 
 /* The cursor goes to what the consumer has finished, and no further. */
@@ -222,6 +223,12 @@ static void on_failed(void *arg, const struct sc_err *err)
 {
 	struct sc_delivery *d = arg;
 
+	/* It has acknowledged the last row, and exited before we noticed that nothing is left. */
+	if (d->has_acks && err->errnum == EPIPE && d->pipe->ending && !d->pipe->backlog &&
+	    sc_sink_idle(d->pipe->sink)) {
+		sc_loop_stop(d->pipe->loop);
+		return;
+	}
 	d->failed = true;
 	d->left = err->errnum == EPIPE && !d->pipe->err.code;
 	if (err->code == SC_E_PARTIAL && !d->pipe->signo)
@@ -284,6 +291,7 @@ int sc_delivery_new(struct sc_pipe *pipe, const struct sc_delivery_options *opti
 	d->hooks = *hooks;
 	d->cursor_path = options->cursor;
 	d->count = options->count;
+	d->has_acks = options->ack_fd >= 0;
 	d->delivers_outages = options->outages;
 	d->pace.speed = options->speed;
 	d->scanning = options->latest != NULL;

@@ -87,7 +87,7 @@ poll() { # RESPONSE
 	serve server t
 	mkfifo acks
 	job="sc-sub -q $url/t --from 1 --until-end --payload --filter .[]"
-	healthy '1 2' shell "$job --ack-fd 4 4<acks | { head -n 2; echo 1 >&5; } 5>acks"
+	healthy '1 2' shell "$job --ack-fd 4 4<acks | { head -n 2; echo 1 >&5; exec 5>&- cat; } 5>acks"
 	healthy 'ran' shell "$job --exec 'echo ran'"
 }
 
