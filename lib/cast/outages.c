@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-#include "base/file.h"
+#include "base/sys.h"
 #include "cast/stream_internal.h"
 #include "net/ws/frame.h"
 
@@ -148,26 +148,16 @@ static struct sc_span next_run(struct sc_subscriber *sub, size_t max)
 		   : SC_SPAN("");
 }
 
-/* Its greeting has been built, so this finds the outages up to the end that it advertises. */
-static void start_subscriber(struct sc_subscriber *sub)
-{
-	struct sc_outage_tail *tail = &sub->stream->outages.tail;
-
-	if (tail->is_open && !sc_file_is_named(tail->fd)) /* the tail does not notice a removal */
-		sc_outage_tail_done(tail);
-	sub->outages.start = MAX(sub->want, 1);
-	look(sub->stream, 0);
-}
-
 bool sc_subscriber_outages_due(struct sc_subscriber *sub, uint64_t row, size_t max)
 {
+	const bool begins = sub->greeting.len && !sub->outages.start;
 	struct sc_span notice, frames;
 
 	if (!sub->greeting.len && (sub->asking || sub->closing))
 		return false;
-	if (!sub->outages.start)
-		start_subscriber(sub);
-	if (row > sub->stream->outages.covered)
+	if (begins)
+		sub->outages.start = MAX(sub->want, 1);
+	if (begins || row > sub->stream->outages.covered)
 		look(sub->stream, row);
 	notice = notice_for(sub);
 	frames = notice.len ? frame_notice(&sub->stream->outages, notice) : next_run(sub, max);
