@@ -31,6 +31,7 @@ from books import bench_books
 from local_segments import bench_local_segments
 from merge import bench_merge
 from messages import bench_messages
+from outages import bench_outages
 from peer_programs import free_port, unpacked, wait_for, why_missing
 from pipeline import pipeline_benches
 from questions import bench_questions
@@ -566,12 +567,13 @@ BENCHES = {"fanout": bench_fanout, "lagging": bench_lagging, "bulk": bench_bulk,
            "questions": lambda b: bench_questions(b, record),
            "merge": lambda b: bench_merge(b, record),
            "fill": lambda b: bench_fill(b, record),
+           "outages": lambda b: bench_outages(b, record),
            "sub": lambda b: bench_sub(b, record, missing), "idle": lambda b: bench_idle(b, record, missing),
            "arrow": lambda b: bench_arrow(b, record, missing),
            **pipeline_benches(record, missing)}
 # These take about 28 minutes on two 2 GHz cores.
 DEFAULT_GROUPS = ("capture", "split", "standby", "append", "bulk", "durable", "transfer", "search", "s3_replay", "fill",
-                  "questions", "streams")
+                  "outages", "questions", "streams")
 
 
 def main():
