@@ -26,6 +26,8 @@ class Subscriber:
         self.stalled_until = 0.0
         self.narrow = False       # a small window: what it does not take stays with the server
         self.starved = False      # the server's allocations fail on purpose: it may answer 503, and is asked again
+        self.query = self.headers = ""  # added to the request
+        self.response = b""
         self.refusals = []
         self.lines = []           # since they were last taken
 
@@ -39,8 +41,8 @@ class Subscriber:
             s.connect(("127.0.0.1", self.port))
             query = "" if self.next is None else f"?offset={self.next}"
             key = base64.b64encode(os.urandom(16)).decode()
-            s.sendall((f"GET /{self.stream}{query} HTTP/1.1\r\nHost: 127.0.0.1:{self.port}\r\nUpgrade: websocket\r\n"
-                       f"Connection: Upgrade\r\nSec-WebSocket-Key: {key}\r\nSec-WebSocket-Version: 13\r\n\r\n").encode())
+            s.sendall((f"GET /{self.stream}{query}{self.query} HTTP/1.1\r\nHost: 127.0.0.1:{self.port}\r\nUpgrade: websocket\r\n"
+                       f"Connection: Upgrade\r\nSec-WebSocket-Key: {key}\r\nSec-WebSocket-Version: 13\r\n{self.headers}\r\n").encode())
         except OSError:
             s.close()
             return False
@@ -78,7 +80,7 @@ class Subscriber:
                 self.close()
                 return False
             check(self.inbox.startswith(b"HTTP/1.1 101"), self.name, "was answered", self.inbox[:100])
-            self.inbox = self.inbox[end + 4:]
+            self.response, self.inbox = self.inbox[:end], self.inbox[end + 4:]
             self.upgraded = True
         return self.frames()
 

@@ -1,0 +1,3 @@
+#!/bin/sh
+# The outages that sc-serve sends. See outage_wire.py.
+exec python3 -B "$(dirname "$0")/outage_wire.py" "$@"
