@@ -6,7 +6,6 @@ and restarts some of the servers, mirrors and the script. The feed's own record 
 
 import asyncio
 import contextlib
-import itertools
 import json
 import os
 import random
@@ -15,10 +14,11 @@ import subprocess
 import sys
 
 import lab
-from broadcast import join_late
+from broadcast import Peer, join_late
 from feed_lab import Run, attempt, microseconds, scenario, selected, summarize
 
 PARALLEL_SEEDS = 2
+LATE_MESSAGES = 12
 SCRIPT = r"""if [ -n "$SC_OUTAGE" ]; then printf '{"sc_outage":%s}\n' "$SC_OUTAGE"; else cat; fi >>got"""
 
 
@@ -56,6 +56,22 @@ class Hop:
             self.process.communicate()
 
 
+def deliver(peer: Peer, message: bytes) -> None:
+    """After a reconnect, the quotes begin late, so the capture revises an outage that the mirrors may have passed."""
+    if peer.number == 1 or b"trades" in message or len(peer.texts) >= LATE_MESSAGES:
+        peer.send(message)
+
+
+async def settle(run: Run) -> None:
+    """Waits for that revision: a restarted capture does not know of the quotes before, and could not record their loss."""
+    await run.until(lambda: run.feed.peers and len(run.feed.peers[0].texts) > LATE_MESSAGES + 4)
+    (peer,) = run.feed.peers
+    withheld_us = max((us for us, message in run.feed.sent if b"quotes" in message and message not in peer.texts), default=0)
+    await run.until(lambda: any(o["kind"] != "gap" and microseconds(o["ended"]) >= withheld_us
+                                for o in parse(run.text("t/outages.jsonl"))))
+    await run.drain()  # outages have times of receipt, which are compared with times of sending
+
+
 async def cut(run: Run) -> None:
     for peer in run.feed.peers[:]:
         peer.cut()
@@ -70,13 +86,13 @@ async def kill(run: Run) -> None:
 
 async def skip(run: Run) -> None:
     (peer,) = run.feed.peers
-    peer.stall()
+    peer.omits = b"trades"
     await run.play(0.1)
     peer.omits = None
 
 
 def start_capture(run: Run) -> None:
-    run.start("--no-standby", "--sequence=.n")
+    run.start("--no-standby", '--sequence=select(.channel == "trades").n')
 
 
 async def disturb(run: Run, hops: list[Hop], rng: random.Random) -> None:
@@ -90,12 +106,11 @@ async def disturb(run: Run, hops: list[Hop], rng: random.Random) -> None:
     for _ in range(2):
         victims = rng.sample(hops, len(hops))
         for i, fault in enumerate(rng.sample([cut, kill, skip], 3)):
-            await run.until(lambda: run.feed.peers)
-            await run.play(0.5)
+            await settle(run)
             await fault(run)
             async with asyncio.TaskGroup() as group:
                 for hop in victims[i::3]:
-                    group.create_task(restart(hop, rng.uniform(0, 1.5), rng.uniform(0.1, 0.6)))
+                    group.create_task(restart(hop, rng.uniform(0, 1.5), rng.uniform(0.1, 1)))
 
 
 def parse(text: str) -> list:
@@ -112,21 +127,23 @@ def periods(outages: list[dict]) -> dict[tuple, int]:
 
 
 def check_script(run: Run, source: list) -> None:
-    """When a row arrives, the script knows every outage before it, and these cover the numbers that were missed."""
-    rows, known, last = [], [], 0
+    """When a row arrives, the script knows every outage before it. In the end, they cover all that it missed."""
+    rows, known = [], []
     expected = periods(outages_in(source))
     for line in parse(run.text("got")):
         known += outages_in([line])
         if isinstance(line, dict) or line in rows:
             continue
         rows.append(line)
-        here = {key: ended_us for key, ended_us in periods(known).items() if key[0] == line[0]}
-        assert set(here) == {key for key in expected if key[0] == line[0]}, f"{line} follows only {here}"
-        for sent_us, message in run.feed.sent[last:line[1]["n"] - 1]:
-            assert any(key[2] <= sent_us <= ended_us for key, ended_us in here.items()), f"{message} is outside {here}"
-        last = line[1]["n"]
+        here = {key for key in periods(known) if key[0] == line[0]}
+        assert here == {key for key in expected if key[0] == line[0]}, f"{line} follows only {here}"
     assert rows == [line for line in source if isinstance(line, list)]
     assert periods(known) == expected, (known, expected)
+    received = [message for _, message in rows]
+    missed = [(sent_us, message) for sent_us, message in run.feed.sent if json.loads(message) not in received]
+    assert missed
+    for sent_us, message in missed:
+        assert any(began_us <= sent_us <= ended_us for (*_, began_us), ended_us in expected.items()), (sent_us, message, known)
 
 
 def seeds() -> range:
@@ -142,7 +159,7 @@ async def seed(run: Run, number: int) -> None:
         got = parse(run.text("got"))
         return all(line in got for line in source)
 
-    run.feed.messages, run.feed.admit = (b'{"n":%d}' % n for n in itertools.count(1)), join_late
+    run.feed.admit, run.feed.deliver = join_late, deliver
     for log in ("t", "m1", "m2"):
         lab.good("sc-log", "create", run.directory / log)
     hops = [Hop(run, command) for command in HOPS]
@@ -150,6 +167,7 @@ async def seed(run: Run, number: int) -> None:
         start_capture(run)
         await run.until(lambda: run.text("got"))
         await disturb(run, hops, random.Random(number))
+        await settle(run)
         await run.stop()
         source = parse((await run.sc_log("read", "--outages")).decode())
         await asyncio.to_thread(lab.until, has_arrived, "the script has every line of the source")
@@ -157,6 +175,7 @@ async def seed(run: Run, number: int) -> None:
         for hop in hops:
             hop.kill()
     assert {outage["kind"] for outage in outages_in(source)} == {"start", "disconnect", "gap"}
+    assert "revised_offset" in run.text("t/outages.jsonl")
     check_script(run, source)
     assert parse(lab.good("sc-log", "read", "--outages", run.directory / "m2").out.decode()) == source
     table = parse(lab.good("sc-sql", run.directory / "m2", "--json", "FROM log_outages").out.decode())
