@@ -26,7 +26,11 @@ with() {
 subscribes() {
 	with "$1"
 	make_log 20
+	PYTHONPATH=$SC_TESTS/books python3 -B -c 'import os, recorders
+os.write(1, recorders.outage_line("gap", 1, 2, 5))' >data/trades/outages.jsonl
 	serve server --wire "$wire" data/trades
+	start neighbour sc-sub "$url/trades" --from 1 --outages
+	wait_for has neighbour.out sc_outage
 	client --offset 0 --count 20 "$url/trades" >got
 
 	head -1 got >info

@@ -47,6 +47,9 @@ reads() {
 	frames 1 50 want
 	sub --offset earliest --count 50 "$url/trades" >got
 	same want got
+	sub --offset earliest --count 50 --outages "$url/trades" >got 2>warnings
+	same want got
+	[ "$(grep -c 'the server does not offer outages' warnings)" = 1 ]
 	sub --offset 48 --count 3 "$url/trades" >got
 	same <(tail -3 want) got
 	sub --after 48 --count 2 "$url/trades" >got
