@@ -90,6 +90,24 @@ long_log() {
 	[[ $output == *'is unknown before offset 5'* ]]
 }
 
+@test "a snapshot with the book's own number is no gap, and replaces its levels" {
+	for number in 2 3; do
+		{
+			okx -1 1 '["9","1"]' ''
+			okx 1 2 '["8","1"]' ''
+			okx -1 $number '["9","1"],["7","1"]' ''
+			okx $number 4 '["9","2"]' ''
+		} | store log$number
+	done
+	run -0 book-bbo okx log2 A-B
+	[[ $(jq -sc 'map(.bid_size)' <<<"$output") == '["1","2"]' ]]
+	run -0 book-tardis okx log2 A-B
+	[[ $output == *,true,bid,7,1* ]]
+	[[ $(bids okx log2 A-B --until '2024-01-01 08:02:30') == '9x1 8x1' ]]
+	[[ $(bids okx log2 A-B) == '9x2 7x1' ]]
+	run -1 book-bbo okx log3 A-B
+}
+
 @test "without numbers, an outage, missing rows, a crossed book and a malformed level still end a book" {
 	snapshot='{"type":"snapshot","product_id":"A","bids":[["1","1"]],"asks":[["3","1"]]}'
 	update() { printf '{"type":"l2update","product_id":"A","changes":[["buy",%s,"1"]]}\n' "$1"; }

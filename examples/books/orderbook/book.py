@@ -24,8 +24,11 @@ class Book:
         self.waiting: Message | None = None  # a REST snapshot that is ahead of the updates
         self.reset("the start of the recording")
 
-    def reset(self, cause: str, bound: Decimal = NONE) -> None:
+    def reset(self, cause: str) -> None:
         self.resets += 1
+        self.clear(cause, NONE)
+
+    def clear(self, cause: str, bound: Decimal) -> None:
         self.cause = cause
         self.sides = {name: Side(name, bound) for name in ("bid", "ask")}
         self.first_sequence: int | None = None  # the updates are complete from this number
@@ -78,7 +81,10 @@ class Book:
         if message.sequence is None and message.previous is not None:
             raise ValueError(message)
         if message.snapshot:
-            self.reset(f"{RESTART} at offset {message.offset}", ALL)
+            continues = self.sequence is not None and message.sequence == self.sequence and not self.doubt()
+            if not continues:
+                self.resets += 1
+            self.clear(f"{RESTART} at offset {message.offset}", ALL)
         elif self.sequence is not None and message.previous != self.sequence:
             self.reset(f"a gap in the sequence before offset {message.offset}")
         if self.sequence is None:

@@ -27,6 +27,10 @@ def is_update(event: Event) -> bool:
     return isinstance(event, Message) and not event.rest_limit and not event.subscribed
 
 
+def is_stream_snapshot(event: Event) -> bool:
+    return isinstance(event, Message) and is_update(event) and event.snapshot
+
+
 class History:
     def __init__(self, recording: Recording, symbol: str, start: int, stop: int) -> None:
         """`book` is the book before offset START. The caller will read up to STOP."""
@@ -166,7 +170,7 @@ class Replay(History):
                 yield (last := self.gap(last, fault))
             if book.doubt():
                 continue
-            if last.gap:
+            if last.gap or is_stream_snapshot(event):
                 yield (last := self.current())
             elif levels or is_update(event):
                 yield (last := self.current(levels))
