@@ -7,6 +7,8 @@ static int load_groups(struct sc_fill *f, struct sc_err *err)
 	int rc = sc_fill_load_seams(&f->own, err);
 
 	if (rc == 0)
+		rc = sc_fill_add_open_seam(f, err);
+	if (rc == 0)
 		rc = sc_fill_group_seams(f, err);
 	f->planned = 0;
 	while (f->planned < f->groups.count && f->groups.items[f->planned].opened_us < f->since_us)
@@ -120,6 +122,8 @@ static int begin_insert(struct sc_fill *f, const struct sc_fill_insert *insert, 
 static void note_offset_gap(struct sc_fill *f)
 {
 	for (size_t i = f->first_period; i < f->periods.count; i++) {
+		if (f->periods.items[i].state != SC_FILL_MISSED) /* its line is due again */
+			f->passed_periods = MIN(f->passed_periods, i);
 		f->periods.items[i].state = SC_FILL_MISSED;
 		f->periods.items[i].reason = "the other log has an offset gap there";
 	}

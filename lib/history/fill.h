@@ -13,6 +13,7 @@
 #define SC_HISTORY_FILL_H
 
 #include "history/source.h"
+#include "log/report/outages.h"
 
 struct sc_fill_options {
 	const struct sc_replay *replay; /* of the first log alone */
@@ -30,6 +31,11 @@ void sc_fill_free(struct sc_fill *fill);
 int sc_fill_next(struct sc_fill *fill, const struct sc_source **ret_row, struct sc_err *err);
 /* Then: raises the time of that current row if necessary, and returns whether it is selected. */
 bool sc_fill_passes(struct sc_fill *fill, struct sc_source *first);
+/* Takes the next period that remains before ROW, which is either of those, or NULL at the range's end. */
+bool sc_fill_next_outage(struct sc_fill *fill, const struct sc_source *row,
+			 struct sc_outage *ret_outage);
+/* 1 if a restore of the first log skipped the offsets [FIRST, NEXT) inside an outage; otherwise 0. */
+int sc_fill_covers_gap(struct sc_fill *fill, uint64_t first, uint64_t next, struct sc_err *err);
 /* After the replay: reports what was filled and what remains. SC_E_REFUSED: see --contiguous. */
 int sc_fill_report(struct sc_fill *fill, struct sc_err *err);
 

@@ -1,4 +1,6 @@
 /* history/fill_compare.c: pairs the rows around a group of seams with the other log's, in bounded memory. */
+#include <xxhash.h>
+
 #include "base/search.h"
 #include "history/fill_internal.h"
 
@@ -15,8 +17,15 @@ struct comparison {
 	struct sc_fill *f;
 	const struct sc_fill_seam *before; /* the current stretch */
 	struct sc_fill_stretch now;
-	uint64_t other_next; /* after the last twin of any stretch, or 0 */
+	uint64_t other_next;     /* after the last twin of any stretch, or 0 */
+	struct sc_match keyless; /* the chunk's rows that --fill-key ignores; only for a warning */
 };
+
+static struct sc_match_row by_bytes(struct sc_match_row row, const struct sc_source *s)
+{
+	row.key = XXH3_64bits(s->row.msg.data, s->row.msg.len);
+	return row;
+}
 
 static int read_chunk(struct comparison *c, struct sc_match *m, struct sc_err *err)
 {
@@ -33,6 +42,9 @@ static int read_chunk(struct comparison *c, struct sc_match *m, struct sc_err *e
 								c->before->opened_us };
 
 		c->now.last_us = s->time_us;
+		if (!key && !c->f->ignored.code && c->keyless.own.count < MARGIN_ROWS &&
+		    sc_match_add_own(&c->keyless, by_bytes(row, s)) < 0)
+			return sc_err_nomem(err, SC_FILL_TRIED);
 		if (key && sc_match_add_own(m, row) < 0)
 			return sc_err_nomem(err, SC_FILL_TRIED);
 	}
@@ -56,6 +68,8 @@ static int pair_between(struct comparison *c, struct sc_match *m, int64_t from_u
 	uint64_t from = 0, end = 0, key;
 	int rc = sc_match_begin(m) < 0 ? sc_err_nomem(err, SC_FILL_TRIED) : 0;
 
+	if (c->keyless.own.count && sc_match_begin(&c->keyless) < 0)
+		rc = sc_err_nomem(err, SC_FILL_TRIED);
 	if (rc == 0)
 		rc = sc_fill_offset_at(other, from_us, &from, err);
 	if (rc == 0)
@@ -68,6 +82,9 @@ static int pair_between(struct comparison *c, struct sc_match *m, int64_t from_u
 						  .time_us = s->time_us,
 						  .is_opening = is_opening(other, s) };
 
+		if (!key && c->keyless.own.count &&
+		    sc_match_add_other(&c->keyless, by_bytes(row, s), row.offset < from) < 0)
+			return sc_err_nomem(err, SC_FILL_TRIED);
 		if (key && sc_ranges_reach(&c->f->taken, row.offset) == row.offset &&
 		    sc_match_add_other(m, row, row.offset < from) < 0)
 			return sc_err_nomem(err, SC_FILL_TRIED);
@@ -105,7 +122,7 @@ static bool other_was_listening(const struct sc_fill_log *other, int64_t other_u
 		if (other_us >= other->seams.items[i].began_us - SC_MATCH_APART_US &&
 		    other_us <= other->seams.items[i].opened_us)
 			return false;
-	return other->has_outages && other_us > other->start.opened_us;
+	return other->has_outages && !other->is_copy && other_us > other->start.opened_us;
 }
 
 /* A connection may begin with snapshots, and end with an error message. */
@@ -187,6 +204,34 @@ static int note_pairs(struct comparison *c, const struct sc_match *m, struct sc_
 	return add_merged_inserts(c, m, err);
 }
 
+/* What each log received once, at the same moment and not as a greeting, belongs to no one connection. */
+static int look_for_ignored_messages(struct comparison *c, struct sc_err *err)
+{
+	struct sc_fill *f = c->f;
+	uint64_t count = 0, example = 0;
+	int rc;
+
+	sc_match_pair(&c->keyless);
+	for (size_t i = 0; i < c->keyless.anchor_count; i++) {
+		const struct sc_match_row *row = c->keyless.anchors[i];
+		const int64_t apart_us = row->time_us - c->now.ahead_us - row->twin->time_us;
+
+		if (!row->twin->is_opening && llabs(apart_us) < SC_MATCH_SKEW_US) {
+			example = row->twin->offset;
+			count++;
+		}
+	}
+	rc = count < ANCHORS_MIN ? 0 : sc_fill_read_row(f, &f->other, example, err);
+	if (rc < 1)
+		return rc;
+	sc_fill_describe_row(f, "some messages are not filled",
+			     "--fill-key ignores messages that both logs have, such as",
+			     &f->ignored);
+	sc_err_next(&f->ignored,
+		    "if you need them, omit only the rows that differ, as in " SC_FILL_KEY_EXAMPLE);
+	return 0;
+}
+
 static int compare_stretch(struct comparison *c, uint64_t from, uint64_t end, struct sc_err *err)
 {
 	int rc = sc_fill_scan(&c->f->own, from, end, err);
@@ -198,12 +243,16 @@ static int compare_stretch(struct comparison *c, uint64_t from, uint64_t end, st
 		struct sc_match m = { .is_resumed = c->before->is_resumed,
 				      .known_ahead_us = c->other_next ? &c->now.ahead_us : NULL };
 
+		c->keyless = (struct sc_match){ .known_ahead_us = &c->now.ahead_us };
 		rc = read_chunk(c, &m, err);
 		c->now.rows += m.own.count;
 		if (rc == 0 && m.own.count)
 			rc = pair_chunk(c, &m, err);
 		if (rc == 0)
 			rc = note_pairs(c, &m, err);
+		if (rc == 0 && m.anchor_count && c->keyless.own.count)
+			rc = look_for_ignored_messages(c, err);
+		sc_match_done(&c->keyless);
 		sc_match_done(&m);
 	}
 	return rc < 0 ? rc : SC_FILL_PUSH(c->f->stretches, c->now, err);

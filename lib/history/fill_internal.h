@@ -20,6 +20,7 @@
 #include "log/format/ranges.h"
 
 #define SC_FILL_TRIED "cannot fill the outages"
+#define SC_FILL_KEY_EXAMPLE "'select(.type != \"heartbeat\")'"
 #define SC_FILL_NEVER (INT64_MAX / 4)
 
 #define SC_FILL_LIST(type) \
@@ -37,7 +38,7 @@ struct sc_fill_seam {
 	int64_t began_us, ended_us;
 	int64_t opened_us; /* by then, all channels of the next connection have begun */
 	bool is_gap;       /* there is no new connection */
-	bool is_resumed;
+	bool is_resumed;   /* or for another reason, nothing may be missing */
 };
 
 struct sc_fill_group {
@@ -67,6 +68,7 @@ struct sc_fill_log {
 	struct sc_source source;
 	bool is_reading;
 	bool has_outages;          /* any record of them */
+	bool is_copy;              /* that record may omit some */
 	uint64_t first, next;      /* its offsets */
 	struct sc_fill_seam start; /* before its first row; zero if that was not recorded */
 	SC_FILL_LIST(struct sc_fill_seam) seams; /* by offset */
@@ -77,6 +79,8 @@ struct sc_fill_period {
 	int64_t began_us, ended_us;
 	enum sc_fill_state { SC_FILL_FILLED, SC_FILL_UNCONFIRMED, SC_FILL_MISSED } state;
 	const char *reason;
+	uint64_t offset, other_offset; /* of the row after it in each log; the latter may be 0 */
+	bool is_gap;
 };
 
 struct sc_fill {
@@ -98,11 +102,15 @@ struct sc_fill {
 	int64_t floor_us, printed_us; /* the last inserted row, and the last selected one */
 	uint64_t rows;
 	SC_FILL_LIST(struct sc_fill_period) periods;
+	size_t passed_periods;    /* by sc_fill_next_outage */
 	struct sc_err difference; /* the first; code 0: none */
+	struct sc_err ignored;    /* likewise, a message of the feed that has no key */
 	bool has_key, has_anchor, lacks_anchor;
 };
 
 int sc_fill_load_seams(struct sc_fill_log *log, struct sc_err *err);
+/* Then: adds an open outage after the first log's last row, unless its capture accounts for that time. */
+int sc_fill_add_open_seam(struct sc_fill *f, struct sc_err *err);
 int sc_fill_group_seams(struct sc_fill *f, struct sc_err *err);
 
 int sc_fill_offset_at(struct sc_fill_log *log, int64_t time_us, uint64_t *ret_offset,
@@ -112,6 +120,12 @@ int sc_fill_scan(struct sc_fill_log *log, uint64_t from, uint64_t end, struct sc
 int sc_fill_scan_next(struct sc_fill *f, struct sc_fill_log *log, uint64_t *ret_key,
 		      struct sc_err *err);
 void sc_fill_scan_done(struct sc_fill_log *log);
+/* 1 with the log's source at the row with OFFSET, or 0 if there is none. */
+int sc_fill_read_row(struct sc_fill *f, struct sc_fill_log *log, uint64_t offset,
+		     struct sc_err *err);
+/* Sets WARNING, whose REASON is followed by the other log's current row. */
+void sc_fill_describe_row(const struct sc_fill *f, const char *tried, const char *reason,
+			  struct sc_err *warning);
 
 /* Sets the stretches and the taken rows, and adds the inserts inside merged outages. */
 int sc_fill_compare(struct sc_fill *f, const struct sc_fill_group *group, struct sc_err *err);

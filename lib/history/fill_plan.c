@@ -1,10 +1,7 @@
 /* history/fill_plan.c: which of the other log's unpaired rows a group of seams gets, and what remains. */
-#include <inttypes.h>
-
 #include "history/fill_internal.h"
 
 #define APART_US SC_MATCH_APART_US
-#define SHOWN_BYTES 120
 #define ANCHORS_MIN 3 /* among more than UNRELATED_ROWS; fewer may be equal greetings */
 #define UNRELATED_ROWS 20
 
@@ -170,19 +167,13 @@ static bool differs(struct plan *p)
 
 static void describe_difference(struct sc_fill *f)
 {
-	const struct sc_source *s = &f->other.source;
-	const struct sc_span shown = sc_utf8_truncate(s->row.msg, SHOWN_BYTES);
-
 	if (f->difference.code)
 		return;
-	sc_err_set(&f->difference, SC_E_DATA, "cannot fill an outage",
-		   "the recordings differ where both were listening: only this one has row %" PRIu64
-		   ", %.*s%s",
-		   s->row.offset, (int)shown.len, shown.data,
-		   shown.len < s->row.msg.len ? "..." : "");
-	sc_err_on(&f->difference, "from log", sc_history_name(s->history));
-	sc_err_next(&f->difference, "give --fill-key a jq program that identifies each message, "
-				    "and returns null for such rows");
+	sc_fill_describe_row(f, "cannot fill an outage",
+			     "the recordings differ where both were listening: only this one has",
+			     &f->difference);
+	sc_err_next(&f->difference, "give --fill-key a jq program that omits only such rows, as "
+				    "in " SC_FILL_KEY_EXAMPLE);
 }
 
 /* Stretch N has no anchor. Its rows may be snapshots, whose place among the other log's is not known. */
@@ -227,6 +218,8 @@ static uint64_t find_cut(struct plan *p, size_t n)
 static void add_period(struct plan *p, const struct sc_fill_seam *seam,
 		       struct sc_fill_period period)
 {
+	period.offset = seam->offset;
+	period.is_gap = seam->is_gap;
 	if (seam->is_resumed)
 		period.state = MIN(period.state, SC_FILL_UNCONFIRMED);
 	if (p->rc == 0)
@@ -239,9 +232,11 @@ static bool add_common_part(struct plan *p, size_t n, const struct sc_fill_seam 
 	const struct sc_fill_stretch *left = &p->stretches[n];
 	const int64_t began_us = p->seams[n].began_us - MAX(left->late_us - left->ahead_us, 0);
 	const struct sc_fill_period both = {
-		MAX(began_us, other->began_us + left->ahead_us),
-		MIN(p->seams[n].ended_us, other->ended_us + left->ahead_us),
-		other->is_resumed ? SC_FILL_UNCONFIRMED : SC_FILL_MISSED, "neither log covers it"
+		.began_us = MAX(began_us, other->began_us + left->ahead_us),
+		.ended_us = MIN(p->seams[n].ended_us, other->ended_us + left->ahead_us),
+		.state = other->is_resumed ? SC_FILL_UNCONFIRMED : SC_FILL_MISSED,
+		.reason = "neither log covers it",
+		.other_offset = other->offset,
 	};
 
 	if (both.ended_us > SC_FILL_NEVER / 2 && p->f->until_us == INT64_MAX &&
@@ -256,11 +251,8 @@ static bool add_common_part(struct plan *p, size_t n, const struct sc_fill_seam 
 static int64_t time_at(struct plan *p, uint64_t offset)
 {
 	struct sc_fill_log *other = &p->f->other;
-	uint64_t key;
 
-	if (p->rc == 0)
-		p->rc = sc_fill_scan(other, offset, offset + 1, p->err);
-	if (p->rc == 0 && sc_fill_scan_next(p->f, other, &key, p->err) < 0)
+	if (p->rc == 0 && sc_fill_read_row(p->f, other, offset, p->err) < 0)
 		p->rc = p->err->code;
 	return other->source.time_us;
 }
@@ -269,7 +261,7 @@ static int64_t time_at(struct plan *p, uint64_t offset)
 static bool add_common_parts(struct plan *p, size_t n)
 {
 	struct sc_fill_log *other = &p->f->other;
-	struct sc_fill_seam before = { .ended_us = other->start.ended_us },
+	struct sc_fill_seam before = { .offset = 1, .ended_us = other->start.ended_us },
 			    after = { .ended_us = SC_FILL_NEVER };
 	uint64_t last = 0;
 	bool has_any;
@@ -292,6 +284,8 @@ static const char *find_doubt(const struct plan *p, size_t n, uint64_t from, uin
 {
 	if (!p->f->other.has_outages)
 		return "the other log has no record of outages";
+	if (p->f->other.is_copy)
+		return "the other log is a copy, whose record of outages may be incomplete";
 	if (n < p->first_anchored || n >= p->last_anchored)
 		return "the logs have no message in common on one side of it";
 	if (p->seams[n].last_offset > p->seams[n].offset)
@@ -304,8 +298,10 @@ static const char *find_doubt(const struct plan *p, size_t n, uint64_t from, uin
 static void judge_seam(struct plan *p, size_t n, uint64_t from, uint64_t end)
 {
 	const struct sc_fill_seam *seam = &p->seams[n];
-	struct sc_fill_period whole = { seam->began_us, seam->ended_us, SC_FILL_UNCONFIRMED,
-					find_doubt(p, n, from, end) };
+	struct sc_fill_period whole = { .began_us = seam->began_us,
+					.ended_us = seam->ended_us,
+					.state = SC_FILL_UNCONFIRMED,
+					.reason = find_doubt(p, n, from, end) };
 
 	if (p->lacks_rows) {
 		whole.state = SC_FILL_MISSED;
@@ -366,8 +362,10 @@ static int decline(struct plan *p, const char *reason)
 	p->f->inserts.count = 0;
 	for (const struct sc_fill_seam *seam = p->seams; seam < p->seams + p->group->count; seam++)
 		add_period(p, seam,
-			   (struct sc_fill_period){ seam->began_us, seam->ended_us, SC_FILL_MISSED,
-						    reason });
+			   (struct sc_fill_period){ .began_us = seam->began_us,
+						    .ended_us = seam->ended_us,
+						    .state = SC_FILL_MISSED,
+						    .reason = reason });
 	return p->rc;
 }
 

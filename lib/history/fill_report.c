@@ -8,6 +8,19 @@
 #include "cli/say.h"
 #include "history/fill_internal.h"
 
+#define SHOWN_BYTES 120
+
+void sc_fill_describe_row(const struct sc_fill *f, const char *tried, const char *reason,
+			  struct sc_err *warning)
+{
+	const struct sc_source *s = &f->other.source;
+	const struct sc_span shown = sc_utf8_truncate(s->row.msg, SHOWN_BYTES);
+
+	sc_err_set(warning, SC_E_DATA, tried, "%s row %" PRIu64 ", %.*s%s", reason, s->row.offset,
+		   (int)shown.len, shown.data, shown.len < s->row.msg.len ? "..." : "");
+	sc_err_on(warning, "from log", sc_history_name(s->history));
+}
+
 static void list_period(const struct sc_fill_period *p)
 {
 	const char *state = p->state == SC_FILL_MISSED ? "missed" : "unconfirmed";
@@ -28,6 +41,8 @@ static void explain_refusals(const struct sc_fill *f)
 
 	if (f->difference.code)
 		f->replay->warn(&f->difference);
+	if (f->ignored.code)
+		sc_say_warning(&f->ignored);
 	if (!f->own.has_outages) {
 		sc_err_set(&warning, SC_E_DATA, "nothing to fill", "it has no record of outages");
 		sc_err_on(&warning, "in log", sc_history_name(f->own.source.history));
@@ -69,20 +84,77 @@ static int64_t open_end_us(const struct sc_fill *f, const struct sc_fill_period 
 	return p->state == SC_FILL_MISSED && lacks_rows ? sc_wall_us() : f->floor_us;
 }
 
+static bool is_open(const struct sc_fill_period *p)
+{
+	return p->ended_us > SC_FILL_NEVER / 2;
+}
+
+/* False if no part of P is in the range. */
+static bool clip_to_range(const struct sc_fill *f, struct sc_fill_period *p)
+{
+	if (is_open(p) && range_end_us(f) == SC_FILL_NEVER)
+		p->ended_us = open_end_us(f, p);
+	p->began_us = MAX(p->began_us, f->since_us);
+	p->ended_us = MIN(p->ended_us, range_end_us(f));
+	return p->began_us <= p->ended_us && p->began_us < f->until_us;
+}
+
+/* Times alone would be too late, because an outage is recorded until all channels have resumed. */
+static bool precedes(const struct sc_fill *f, const struct sc_fill_period *p,
+		     const struct sc_source *s)
+{
+	if (s->time_us > p->ended_us)
+		return true;
+	if (s != &f->other.source)
+		return s->row.offset >= p->offset;
+	if (p->other_offset && s->row.offset >= p->other_offset)
+		return true;
+	return f->inserts.items[f->inserted].offset > p->offset;
+}
+
+/* Each range gets the whole period. An open one ends with the range, so that a copy can store it. */
+static struct sc_outage outage_of(const struct sc_fill *f, const struct sc_fill_period *p)
+{
+	struct sc_outage outage = { .began_us = p->began_us,
+				    .ended_us = p->ended_us,
+				    .resumed = p->state == SC_FILL_UNCONFIRMED };
+
+	if (is_open(p) && f->until_us < INT64_MAX)
+		outage.ended_us = f->until_us;
+	else if (is_open(p))
+		outage.ended_us = MAX(p->began_us, MAX(f->since_us, f->floor_us));
+	snprintf(outage.kind, sizeof(outage.kind), "%s", p->is_gap ? "gap" : "disconnect");
+	snprintf(outage.reason, sizeof(outage.reason), "%s", p->reason);
+	return outage;
+}
+
+bool sc_fill_next_outage(struct sc_fill *f, const struct sc_source *row,
+			 struct sc_outage *ret_outage)
+{
+	while (f->passed_periods < f->periods.count) {
+		const struct sc_fill_period *p = &f->periods.items[f->passed_periods];
+		struct sc_fill_period part = *p;
+
+		if (row && !precedes(f, p, row))
+			break;
+		f->passed_periods++;
+		if (p->state != SC_FILL_FILLED && clip_to_range(f, &part)) {
+			*ret_outage = outage_of(f, p);
+			return true;
+		}
+	}
+	return false;
+}
+
 int sc_fill_report(struct sc_fill *f, struct sc_err *err)
 {
-	const bool ends_with_rows = range_end_us(f) == SC_FILL_NEVER;
 	size_t counts[SC_FILL_MISSED + 1] = { 0 };
 
 	explain_refusals(f);
 	for (size_t i = 0; i < f->periods.count; i++) {
 		struct sc_fill_period p = f->periods.items[i];
 
-		if (p.ended_us > SC_FILL_NEVER / 2 && ends_with_rows) /* it is open */
-			p.ended_us = open_end_us(f, &p);
-		p.began_us = MAX(p.began_us, f->since_us);
-		p.ended_us = MIN(p.ended_us, range_end_us(f));
-		if (p.began_us > p.ended_us || p.began_us >= f->until_us)
+		if (!clip_to_range(f, &p))
 			continue;
 		counts[p.state]++;
 		if (p.state != SC_FILL_FILLED)

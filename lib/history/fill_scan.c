@@ -72,3 +72,12 @@ int sc_fill_scan_next(struct sc_fill *f, struct sc_fill_log *log, uint64_t *ret_
 	f->has_key |= *ret_key != 0;
 	return rc < 0 && rc != SC_E_DATA ? rc : 1;
 }
+
+int sc_fill_read_row(struct sc_fill *f, struct sc_fill_log *log, uint64_t offset,
+		     struct sc_err *err)
+{
+	uint64_t key;
+	int rc = sc_fill_scan(log, offset, offset + 1, err);
+
+	return rc < 0 ? rc : sc_fill_scan_next(f, log, &key, err);
+}

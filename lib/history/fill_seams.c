@@ -1,7 +1,10 @@
 /* history/fill_seams.c: the outages of a log as seams, and their groups. */
+#include "archive/format/join.h"
+#include "base/search.h"
 #include "history/fill_internal.h"
 #include "history/outages.h"
 #include "log/report/outages.h"
+#include "log/report/status.h"
 
 #define OPENING_US 10000000 /* the outages of earlier releases end with the first channel */
 #define STRETCH_ROWS_MIN 8  /* fewer may have no anchor */
@@ -67,6 +70,7 @@ int sc_fill_load_seams(struct sc_fill_log *log, struct sc_err *err)
 	log->seams.count = 0;
 	for (struct sc_span rest = sc_bytes_span(&lines); rc == 0 && sc_outages_next(&rest, &o);) {
 		log->has_outages = true;
+		log->is_copy |= o.copied;
 		if (sc_outage_precedes_log(&o))
 			log->start = seam_of(&o);
 		else if (!o.confirmed && o.next_offset <= log->next)
@@ -78,6 +82,58 @@ int sc_fill_load_seams(struct sc_fill_log *log, struct sc_err *err)
 		join_seams(log);
 	}
 	return rc;
+}
+
+/* Then the log's outages include an open one if nobody is listening. */
+static bool has_local_capture(struct sc_log *log)
+{
+	if (sc_log_store(log))
+		return sc_status_is_held(sc_log_path(log), SC_STATUS_CAPTURE);
+	return sc_status_read(sc_log_path(log), SC_STATUS_CAPTURE).updated_us != 0;
+}
+
+int sc_fill_add_open_seam(struct sc_fill *f, struct sc_err *err)
+{
+	struct sc_fill_log *own = &f->own;
+	struct sc_log *log = sc_history_log(own->source.history);
+	struct sc_outage open = { .kind = "open", .next_offset = own->next };
+	const bool has_grown = f->replay->sources->end > own->next;
+	uint64_t last = 0, end = 0;
+	int rc;
+
+	if (!own->has_outages || has_grown || (log && has_local_capture(log)))
+		return 0;
+	rc = sc_fill_offset_at(own, f->until_us, &end, err);
+	if (rc == 0)
+		rc = sc_history_last(own->source.history, 1, &last, err);
+	if (rc == 0 && last >= end) /* the range ends before that row */
+		return 0;
+	if (rc == 0)
+		rc = sc_fill_read_row(f, own, last, err);
+	if (rc < 1)
+		return rc;
+	open.began_us = own->source.time_us + 1;
+	/* A replica or a mirror may be up to date with a quiet feed. A log that was just restored is not. */
+	open.resumed = log && last + 1 == own->next;
+	rc = SC_FILL_PUSH(own->seams, seam_of(&open), err);
+	if (rc == 0)
+		join_seams(own);
+	return rc;
+}
+
+int sc_fill_covers_gap(struct sc_fill *f, uint64_t first, uint64_t next, struct sc_err *err)
+{
+	struct sc_fill_log *own = &f->own;
+	const size_t n = SC_SEARCH(i, own->seams.count, own->seams.items[i].last_offset >= next);
+	int rc;
+
+	if (next - first < SC_RESTORE_JUMP || n == own->seams.count ||
+	    own->seams.items[n].offset > next)
+		return 0;
+	/* If the outage began later than the row before the gap, rows were lost outside it. */
+	rc = sc_fill_read_row(f, own, first - 1, err);
+	return rc < 1 ? rc
+		      : own->seams.items[n].began_us <= own->source.time_us + SC_MATCH_APART_US;
 }
 
 static bool are_close(const struct sc_fill *f, const struct sc_fill_group *earlier,

@@ -473,6 +473,18 @@ static int follow_several(struct printer *p, struct sc_err *err)
 	return rc;
 }
 
+/* Prints the periods that --fill leaves before the current row of S, and that row. S is NULL at the end. */
+static int take_filled(struct printer *p, const struct sc_source *s, struct sc_err *err)
+{
+	struct sc_outage outage;
+	int rc = 0;
+
+	while (rc == 0 && p->o->rows->outages && running(p) &&
+	       sc_fill_next_outage(p->o->fill, s, &outage))
+		rc = print_outage(p, &outage, err);
+	return rc < 0 || !s || !running(p) ? rc : take_row(p, s, err);
+}
+
 static int print_filled(struct printer *p, struct sc_err *err)
 {
 	struct sc_source *s = p->o->sources;
@@ -481,13 +493,13 @@ static int print_filled(struct printer *p, struct sc_err *err)
 
 	while (rc >= 0 && running(p) && (rc = sc_fill_next(p->o->fill, &added, err)) >= 0) {
 		if (rc == 1) {
-			rc = take_row(p, added, err);
+			rc = take_filled(p, added, err);
 			continue;
 		}
 		if (s->done)
-			break;
+			return take_filled(p, NULL, err);
 		if (sc_fill_passes(p->o->fill, s))
-			rc = take_row(p, s, err);
+			rc = take_filled(p, s, err);
 		if (rc == 0 && running(p) && (rc = sc_source_next(s, err)) == 0)
 			rc = advance(p, s, err);
 	}

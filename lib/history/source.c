@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "cli/say.h"
+#include "history/fill.h"
 #include "json/jq/condition.h"
 #include "json/jq/stored.h"
 #include "log/format/segment.h"
@@ -121,6 +122,18 @@ void sc_source_done(struct sc_source *s)
 	sc_bytes_done(&s->label);
 }
 
+/* As sc_gaps_row, but --fill judges the gap of a restore together with its outage. */
+static int pass_offset(struct sc_source *s, uint64_t offset, struct sc_err *err)
+{
+	int rc = 0;
+
+	if (offset > s->gaps.next && s->gaps.next && s->o->fill)
+		rc = sc_fill_covers_gap(s->o->fill, s->gaps.next, offset, err);
+	if (rc == 1)
+		s->gaps.next = offset;
+	return rc < 0 ? rc : sc_gaps_row(&s->gaps, offset, err);
+}
+
 /* At the limit. The range follows the window, and may end in a gap. */
 static int finish(struct sc_source *s, struct sc_err *err)
 {
@@ -194,7 +207,7 @@ int sc_source_read(struct sc_source *s, struct sc_err *err)
 	if (s->rest.len || s->window)
 		return 0;
 	/* The statistics excluded this run. Its offsets are consecutive. */
-	rc = sc_gaps_row(&s->gaps, s->run.first, err);
+	rc = pass_offset(s, s->run.first, err);
 	s->row.offset = MIN(s->run.last, s->end - 1);
 	s->gaps.next = s->row.offset + 1;
 	s->skipped += s->gaps.next - s->run.first;
@@ -283,7 +296,7 @@ int sc_source_next(struct sc_source *s, struct sc_err *err)
 		s->line = sc_span(s->rest.data, (size_t)(next - s->rest.data));
 		s->rest = sc_span(next, (size_t)(end - next));
 		s->row.offset = offset;
-		rc = s->window ? 0 : sc_gaps_row(&s->gaps, offset, err);
+		rc = s->window ? 0 : pass_offset(s, offset, err);
 		if (rc == 0)
 			rc = matches(s, err);
 		if (rc == 0 && s->marks)

@@ -353,3 +353,125 @@ checksums() { find "$@" -type f ! -name '*lock*' -exec cksum {} + | sort; }
 	record d 1-4
 	completes 1-4 c --fill d
 }
+
+# add_outage LOG KIND BEGAN ENDED OFFSET
+add_outage() {
+	PYTHONPATH=$SC_TESTS/books python3 -B -c '
+import sys
+from recorders import outage_line
+sys.stdout.buffer.write(outage_line(sys.argv[1], *map(int, sys.argv[2:])))' "${@:2}" >>"$1/outages.jsonl"
+}
+
+lose_machine() {
+	record c 1-200 221-300
+	mkdir shelf
+	sc-seal c --archive shelf --ship
+	rm -r c
+}
+
+@test "the time after the last row of an archive or a restored log is an open outage" {
+	lose_machine
+	for logs in shelf/c 'shelf/c c'; do
+		[[ $logs == shelf/c ]] || sc-log restore c --archive shelf
+		for log in $logs; do
+			gives 1-600 "$log" --fill b --contiguous
+			gives 450-499 "$log" --fill b --since "$(at 450)" --until "$(at 500)" --contiguous
+			remains 'unconfirmed 300-500' "$log" --fill b --until "$(at 500)"
+			completes 1-299 "$log" --fill b --until "$(at 300)"
+			run -79 sc-catchup "$log" --fill b --until "$(at 700)" --contiguous
+		done
+	done
+}
+
+@test "offsets that a restore skipped are judged with their outage" {
+	lose_machine
+	sc-log restore c --archive shelf
+	import c 351-600
+	offset=$(sc-catchup c --since "$(at 351)" --count 1 | jq first)
+	run -79 sc-catchup c --fill b --contiguous
+	add_outage c start 340 351 "$offset"
+	run -79 sc-catchup c --fill b --contiguous
+	add_outage c start 300 351 "$offset"
+	sc-seal c --force --archive shelf
+	for log in c shelf/c; do
+		completes 1-600 $log --fill b
+		completes 320-600 $log --fill b --since "$(at 320)"
+		completes 1-319 $log --fill b --until "$(at 320)"
+		completes 320-320 $log --fill b --where '.n == 320'
+	done
+	record d 1-310 320-600
+	run -79 sc-catchup c --fill d --contiguous
+	[[ $output == *'{"n":600}'*'1 missed'* && $output != *'offset gap'* ]]
+}
+
+@test "another offset gap before an outage still stops --contiguous" {
+	sc-catchup a --times | sed 200d | sc-log append -q --create --mirror c
+	cp a/outages.jsonl c
+	run -79 sc-catchup c --fill b --contiguous
+	[[ $output == *'offset gap'* ]]
+}
+
+@test "a key that ignores the feed's own messages gets a warning, and the advised key does not" {
+	# Heartbeats that are constant, or numbered for each connection.
+	beats='., (select(.n % 5 == 0) | {type: "heartbeat"}, {type: "heartbeat", id: (.n + SHIFT)})'
+	map=${beats/SHIFT/0} record c 1-200 221-600
+	map=${beats/SHIFT/5} record d 1-600
+	narrow=(c --fill d --where .n --fill-key '.n | select(. % 10 == 0)')
+	completes '1-200 210-210 220-600' "${narrow[@]}" -q
+	gives '1-200 210-210 220-600' "${narrow[@]}" --contiguous
+	[[ $(wc -l <err) -eq 1 && $(<err) == *'--fill-key ignores'*'{"n":'* ]]
+	completes 1-600 c --fill d --where .n --fill-key "$(grep -o 'select(.*)' err)"
+}
+
+@test "the key in Binance's recipes ignores each log's REST snapshots" {
+	rows='{stream: "a@depth", data: .}, (select(.n % 30 == PHASE) | {snapshot: "A", data: {lastUpdateId: .n}})'
+	map=${rows/PHASE/0} record c 1-200 221-600
+	map=${rows/PHASE/7} record d 1-600
+	run -79 sc-catchup c --fill d --contiguous
+	for file in "$SC_ROOT"/{examples/books/binance{,-futures}.options,man/guide/09-books.md}; do
+		sc-catchup c --fill d --contiguous --payload --fill-key "$(grep -oP -e "--fill-key '\K[^']+" "$file")" >got 2>&1
+		prints <(feed 1-600) jq -c 'select(.stream).data' got
+	done
+}
+
+# marks 'STATE BEGAN-ENDED NEXT...' ARGUMENT...: the lines of --outages, each with the message after it.
+marks() {
+	sc-catchup --outages "${@:2}" >got
+	jq -sr "def s: .[:19] + \"Z\" | fromdate - $EPOCH;"'
+		[keys[] as $i | (first(.[$i:][] | arrays | last.n) // "end") as $next | .[$i] | objects.sc_outage |
+			"\(if .resumed then "unconfirmed" else "missed" end) \(.began | s)-\(.ended | s) \($next)"] | join(" ")' got >marks
+	prints marks echo "$1"
+}
+
+@test "--outages prints what remains before the row after it, in each range that it overlaps" {
+	ahead=7 record c 1-205 210-403 420-600
+	marks '' a --fill b
+	marks 'missed 205-210 210 missed 403-411 411' a --fill c
+	run -1 grep next_offset got
+	marks 'missed 205-210 end missed 403-411 end' a --fill c --where false
+	marks 'missed 205-210 end' a --fill c --until "$(at 207)"
+	marks 'missed 205-210 210' a --fill c --since "$(at 207)" --until "$(at 300)"
+	marks 'missed 403-411 411' a --fill c --since "$(at 211)"
+	marks '' a --fill c --count 205
+	marks 'missed 205-210 210' a --fill c --count 206
+	prints <(sc-catchup a --fill c --outages | jq -c '.sc_outage? // .') \
+		sc-catchup a --fill c --outages --exec-rows 150 --exec '{ cat; echo "$SC_OUTAGE"; } | jq -c ".sc_outage? // ."'
+}
+
+@test "--outages prints declined, unconfirmed and open periods, whatever the time of the run" {
+	map=$HEARTBEATS record beating 1-600
+	marks 'missed 200-221 221 missed 400-411 411' a --fill beating --until "$(at 500)"
+	import d 198-223 398-413
+	marks 'unconfirmed 200-221 221 unconfirmed 400-411 411' a --fill d
+	stopped=1 record c 1-500
+	marks 'unconfirmed 500-600 end' c --fill b
+	marks 'unconfirmed 500-550 end' c --fill b --until "$(at 550)"
+	marks 'missed 500-500 end' c --fill beating
+}
+
+@test "a mirror's outages can be filled, and show its holes, but confirm nothing" {
+	record c 1-205 210-600
+	sc-catchup c --times --outages | sc-log append -q --create --mirror copy
+	marks 'missed 205-210 210 unconfirmed 200-221 221 unconfirmed 400-411 411' a --fill copy
+	completes 1-600 copy --fill b
+}

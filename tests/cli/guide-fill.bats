@@ -42,8 +42,8 @@ setup() {
 
 teardown() { sc_teardown; }
 
-# extend UNTIL [FIRST OTHER]
-extend() { flock extend.lock bash -c "$(sed "s/--until 20m/--until $1/" extend.sh)" - "${2:-paris/btc}" "${3:-tokyo/btc}" complete/btc; }
+# extend UNTIL [FIRST OTHER [OPTION]...]
+extend() { flock extend.lock bash -c "$(sed "s/--until 20m/--until $1/" extend.sh)" - "${2:-paris/btc}" "${3:-tokyo/btc}" complete/btc "${@:4}"; }
 
 stored() { sc-catchup complete/btc --times | sed 's/^\[[0-9]*/[null/'; }
 
@@ -78,6 +78,21 @@ nightly() { monitor='' cron_jobs '20 0 * * *' TZ=JST-9; }
 	prints whole stored
 }
 
+@test "the job passes a key on, and stores a period that remains once, wherever it resumes" {
+	sc-catchup tokyo/btc --times | sed 's/}]$/,"via":1}]/' | sc-log append -q --create --mirror import
+	options=(--fill-key '.data.id')
+	sc-catchup paris/btc --fill import "${options[@]}" --until "$after" --times --outages >lines
+	line=$(grep -n sc_outage lines | tail -n 1 | cut -d: -f1)
+	for count in $((line - 1)) "$line" $((line + 1)); do
+		rm -rf complete
+		head -n "$count" lines | sc-log append -q --create --mirror complete/btc
+		extend "$after" paris/btc import "${options[@]}"
+		sc-catchup complete/btc --times --outages | sed 's/^\[[0-9]*/[null/; s/,"next_offset":[0-9]*//' >got
+		same lines got
+	done
+	has got '"via"'
+}
+
 @test "the job resumes after input that ends anywhere, even within a line" {
 	local size
 
@@ -95,7 +110,7 @@ nightly() { monitor='' cron_jobs '20 0 * * *' TZ=JST-9; }
 
 	strace -o /dev/null true || skip "cannot trace processes"
 	sed -i 's/--mirror/& --batch-rows 450/' extend.sh
-	for victim in sc-catchup:write,writev tail:write sc-log:{fsync,fdatasync,/^pwrite,/^rename}; do
+	for victim in sc-catchup:write,writev awk:write sc-log:{fsync,fdatasync,/^pwrite,/^rename}; do
 		program=${victim%:*} call=${victim#*:}
 		for n in 1 2 3 4 6 50 120; do
 			rm -rf complete killer
