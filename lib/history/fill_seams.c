@@ -92,6 +92,19 @@ static bool has_local_capture(struct sc_log *log)
 	return sc_status_read(sc_log_path(log), SC_STATUS_CAPTURE).updated_us != 0;
 }
 
+/* 1 if the range continues after TIME_US. Without --until, it ends with the rows of both logs. */
+static int continues_after(struct sc_fill *f, int64_t time_us, struct sc_err *err)
+{
+	const struct sc_range later = { .since_given = true, .since_us = time_us + 1 };
+	uint64_t from = 0, end = 0;
+	int rc;
+
+	if (f->until_us < INT64_MAX || f->since_us > time_us)
+		return f->until_us > time_us;
+	rc = sc_history_range(f->other.source.history, &later, false, &from, &end, err);
+	return rc < 0 ? sc_source_explain(&f->other.source, false, rc, err) : from < end;
+}
+
 int sc_fill_add_open_seam(struct sc_fill *f, struct sc_err *err)
 {
 	struct sc_fill_log *own = &f->own;
@@ -106,10 +119,12 @@ int sc_fill_add_open_seam(struct sc_fill *f, struct sc_err *err)
 	rc = sc_fill_offset_at(own, f->until_us, &end, err);
 	if (rc == 0)
 		rc = sc_history_last(own->source.history, 1, &last, err);
-	if (rc == 0 && last >= end) /* the range ends before that row */
+	if (rc == 0 && last >= end) /* the range ends before that row, which need not be read */
 		return 0;
 	if (rc == 0)
 		rc = sc_fill_read_row(f, own, last, err);
+	if (rc == 1)
+		rc = continues_after(f, own->source.time_us, err);
 	if (rc < 1)
 		return rc;
 	open.began_us = own->source.time_us + 1;

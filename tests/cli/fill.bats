@@ -429,8 +429,8 @@ lose_machine() {
 	map=${rows/PHASE/7} record d 1-600
 	run -79 sc-catchup c --fill d --contiguous
 	for file in "$SC_ROOT"/{examples/books/binance{,-futures}.options,man/guide/09-books.md}; do
-		sc-catchup c --fill d --contiguous --payload --fill-key "$(grep -oP -e "--fill-key '\K[^']+" "$file")" >got 2>&1
-		prints <(feed 1-600) jq -c 'select(.stream).data' got
+		sc-catchup c --fill d --contiguous --payload --fill-key "$(grep -oP -e "--fill-key '\K[^']+" "$file")" >filled 2>&1
+		prints <(feed 1-600) jq -c 'select(.stream).data' filled
 	done
 }
 
