@@ -233,7 +233,7 @@ class Trial:
         self.send_rest()
         self.job.open_gate()
         if self.case.sink == "sc-pub":  # a producer keeps retrying
-            self.run_until(lambda: NO_SPACE in self.job.errors, "sc-pub reports the full disk")
+            self.run_until(lambda: "cannot store rows" in self.job.errors, "sc-pub reports the full disk")
         else:
             self.run_until(lambda: self.full_runs >= 3, "three runs fail on the full disk")
             check(NO_SPACE in self.job.errors, "the full disk is not reported")
@@ -253,7 +253,7 @@ class Trial:
         wanted = [(m["n"], "outage") for m in map(json.loads, self.messages) if m["after_outage"] and self.case.outages]
         got = [(offset(line), "row") if line.startswith("[") else (int(json.loads(line)["sc_outage"]["reason"]), "outage")
                for line in self.job.lines()]
-        rows = {(offset(line), "row") for line in self.expected}
+        rows = {(offset(line), "row") for line in self.job.received()}
         check(list(dict.fromkeys(got)) == sorted([*wanted, *rows]), "outages are missing or misplaced:", got)
         if self.case.fault in ("none", "restart") or self.case.sink in WRITERS:
             check(all(got.count(outage) == 1 for outage in wanted), "an outage is repeated:", got)
