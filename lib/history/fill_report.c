@@ -123,6 +123,12 @@ static struct sc_outage outage_of(const struct sc_fill *f, const struct sc_fill_
 		outage.ended_us = f->until_us;
 	else if (is_open(p))
 		outage.ended_us = MAX(p->began_us, MAX(f->since_us, f->floor_us));
+	/* A line with the same beginning would revise a missed part to unconfirmed. */
+	for (const struct sc_fill_period *q = p; q > f->periods.items && q[-1].offset == p->offset;
+	     q--)
+		if (outage.resumed && q[-1].began_us == p->began_us &&
+		    q[-1].ended_us < outage.ended_us)
+			outage.began_us = q[-1].ended_us;
 	snprintf(outage.kind, sizeof(outage.kind), "%s", p->is_gap ? "gap" : "disconnect");
 	snprintf(outage.reason, sizeof(outage.reason), "%s", p->reason);
 	return outage;

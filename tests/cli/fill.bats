@@ -475,3 +475,10 @@ marks() {
 	marks 'missed 205-210 210 unconfirmed 200-221 221 unconfirmed 400-411 411' a --fill copy
 	completes 1-600 copy --fill b
 }
+
+@test "a stored result keeps the missed beginning of an unconfirmed outage" {
+	record c 1-195 210-600
+	sc-catchup c --times --outages | sc-log append -q --create --mirror copy
+	sc-catchup a --fill copy --times --outages --until "$(at 300)" | sc-log append -q --create --mirror whole
+	marks 'missed 200-210 210 unconfirmed 210-221 221' whole
+}
