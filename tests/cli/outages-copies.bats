@@ -140,7 +140,7 @@ stored() { # LOG TEXT: each outage as OFFSET:ENDED_MINUTE
 	[[ $(sc-log info archive/t) == *'disconnect at 2024-01-01T09:01:00'* ]]
 	segment=$(find archive/t -name "*.zst")
 	[[ -f $segment && ! archive/t/outages.jsonl -nt $segment ]]
-	start sealer sc-seal --watch --ship 10ms t
+	start sealer sc-seal --watch --ship 50ms --archive archive t
 	for offset in 3 4; do
 		{ outage 1 "$offset" 2 && pairs "$offset"; } | copy --mirror t
 		wait_for sh -c "sc-catchup archive/t | grep -q '^.$offset,'"

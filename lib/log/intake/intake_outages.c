@@ -6,7 +6,6 @@
  */
 #include <stdlib.h>
 #include <sys/param.h>
-#include <xxhash.h>
 
 #include "base/sys.h"
 #include "base/table.h"
@@ -44,13 +43,13 @@ struct position {
 static uint64_t id_of(const struct sc_outage *o)
 {
 	const uint64_t parts[] = {
-		XXH3_64bits(o->kind, strlen(o->kind)),
-		XXH3_64bits(o->key.data, o->key.len),
-		sc_outage_is_gap(o) ? XXH3_64bits(o->reason, strlen(o->reason)) : 0,
+		sc_table_hash(sc_span_str(o->kind)),
+		sc_table_hash(o->key),
+		sc_outage_is_gap(o) ? sc_table_hash(sc_span_str(o->reason)) : 0,
 		(uint64_t)o->began_us,
 	};
 
-	return XXH3_64bits(parts, sizeof(parts));
+	return sc_table_hash(sc_span((const char *)parts, sizeof(parts)));
 }
 
 static struct known *find(const struct sc_intake_outages *c, uint64_t id)
