@@ -179,6 +179,19 @@ poll() { # RESPONSE
 	healthy "$(cat in in | paste -sd ' ')" sc-log read -q t -p
 }
 
+@test "a fill from a finished archive, with a key that leaves out a channel on purpose" {
+	seq 100 | awk '{ printf "[null,%d000000,%d]\n", 1700000000 + $1, $1 }' >in
+	sed 50,51d in | sc-log append -q --create --mirror t
+	sc-log append -q --create --mirror other <in
+	PYTHONPATH=$SC_TESTS/books python3 -B - <<-'END'
+		from recorders import outage_line
+		open("t/outages.jsonl", "wb").write(outage_line("disconnect", 49, 52, 50))
+		open("other/outages.jsonl", "wb").write(outage_line("start", 0, 1, 1))
+	END
+	sc-seal -q t --archive A --ship
+	healthy 50 sc-catchup -q A/t --fill other --fill-key 'select(. % 2 == 0)' --contiguous -p --where '. == 50'
+}
+
 @test "a backup to a local path with a colon" {
 	add t 1
 	for path in t-2027-01-02T03:04 backup:daily ./s3:copy; do

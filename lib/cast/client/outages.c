@@ -106,11 +106,15 @@ static bool has_end(const struct sc_session_options *o)
 void sc_subscription_outage_passed(void *arg, const struct sc_outage *outage)
 {
 	struct subscription *s = arg;
+	const bool warns = !has_end(&s->o->session) &&
+			   sc_outages_are_reported(s->o->session.contiguous);
 	struct sc_err warning;
 
+	if (!warns && s->o->events.fd < 0)
+		return;
 	sc_outage_describe(outage, sc_session_stream(s->session), &warning);
 	sc_events_loss(s->pipe.events, "outage", warning.fields, NULL);
-	if (!has_end(&s->o->session) && sc_outages_are_reported(s->o->session.contiguous))
+	if (warns)
 		sc_say_loss(&warning);
 }
 

@@ -44,7 +44,7 @@ static int keep(void *arg, struct sc_cursor *cursor, uint64_t done, struct sc_er
 
 static void open_all(struct sc_delivery_options o, bool texts)
 {
-	struct sc_delivery_hooks hooks = { on_room, texts ? keep : NULL };
+	struct sc_delivery_hooks hooks = { .room = on_room, .keep = texts ? keep : NULL };
 	char out[120];
 
 	signal(SIGPIPE, SIG_IGN);
