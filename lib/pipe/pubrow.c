@@ -7,9 +7,11 @@
 #include "json/form.h"
 #include "json/line.h"
 #include "json/schema.h"
+#include "log/report/outage_line.h"
 #include "pipe/rows.h"
 
 #define GAPS_MAX 1024
+#define OUTAGE_ADVICE "omit the reader's --outages, or copy with sc-log append --mirror"
 
 static const char tried[] = "cannot publish";
 
@@ -105,6 +107,9 @@ static void warn_if_whole(struct sc_pubrow *p, struct sc_span text)
 		sc_err_set(&p->warning, SC_E_DATA, tried,
 			   "it looks like [name,offset,msg] and is published "
 			   "whole; " SC_LINE_MERGED_ADVICE);
+	else if (sc_outage_line_value(text).len)
+		sc_err_set(&p->warning, SC_E_DATA, tried,
+			   "it looks like an outage and is published as a message; " OUTAGE_ADVICE);
 	p->warned_whole = p->warning.code != 0;
 }
 
@@ -124,6 +129,8 @@ static int unpair(struct sc_pubrow *p, struct sc_span text, struct sc_line *ret_
 		sc_err_clear(&form);
 		sc_err_next(&form, "for rows without offsets, use --bare or --numbered");
 		sc_form_explain(&p->form, text, &form);
+		if (sc_outage_line_value(text).len)
+			sc_err_next(&form, OUTAGE_ADVICE);
 		sc_err_set(err, SC_E_DATA, tried, "it is not a pair [offset,msg]");
 		return sc_err_next(err, "%s",
 				   sc_line_is_merged(text) ? SC_LINE_MERGED_REMEDY : form.next);

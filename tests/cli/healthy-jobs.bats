@@ -198,3 +198,11 @@ poll() { # RESPONSE
 		healthy '[1,1]' shell "sc-log backup -q t $path; sc-log read -q $path"
 	done
 }
+
+@test "outage lines that are kept as messages, and a query for the outages of an imported log" {
+	echo '{"sc_outage":{"kind":"gap"}}' >in
+	healthy '' sc-log append -q --create t <in
+	serve server --publish t
+	healthy '' sc-pub -q "$url/t" <in
+	healthy '' sc-sql -q t 'FROM log_outages'
+}

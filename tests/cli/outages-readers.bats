@@ -168,3 +168,13 @@ all_give() { for reader in read_log catchup sub; do gives "$1" "$reader" "${@:2}
 		[[ $output == *--outages* ]]
 	done
 }
+
+@test "sc-pub explains that it cannot publish an outage" {
+	echo '{"sc_outage":{"kind":"gap"}}' >in
+	sc-log create published
+	serve server --publish published
+	run -0 sc-pub "$url/published" <in
+	[[ $output == *"published as a message; omit the reader's --outages"* ]]
+	run -65 sc-pub --pairs "$url/published" <in
+	[[ $output == *"omit the reader's --outages"* ]]
+}
