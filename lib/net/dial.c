@@ -18,7 +18,7 @@
 #include "base/thread.h"
 #include "net/loop/task.h"
 
-#define ADDRESS_TEXT 128
+#define ADDRESS_TEXT SC_DIAL_ADDRESS_TEXT
 
 /* Shared by the loop's thread and the helper's; the last one to let go frees it. */
 struct lookup {
@@ -42,7 +42,7 @@ struct sc_dial {
 	struct sc_loop *loop;
 	sc_dial_done *done;
 	void *arg;
-	char host[256];
+	char host[256], broken[ADDRESS_TEXT];
 	uint16_t port;
 	struct lookup *lookup;
 	struct sc_wake *wake;
@@ -260,10 +260,27 @@ static void stagger_due(void *arg)
 	next_attempt(arg);
 }
 
+/*
+ * A cycle that ends with the BROKEN address, so that successive dials reach each one. The resolver's
+ * order would not do, because many resolvers rotate it themselves.
+ */
+static int after_broken(const void *a, const void *b, void *broken)
+{
+	char x[ADDRESS_TEXT], y[ADDRESS_TEXT];
+	int wraps;
+
+	address_text(a, x);
+	address_text(b, y);
+	wraps = (strcmp(x, broken) <= 0) - (strcmp(y, broken) <= 0);
+	return wraps ? wraps : strcmp(x, y);
+}
+
 static void start_task(void *arg)
 {
 	struct sc_dial *d = arg;
 
+	if (d->broken[0])
+		qsort_r(d->addresses, d->count, sizeof(d->addresses[0]), after_broken, d->broken);
 	if (d->count == 0)
 		finish(d, -1, NULL, &d->last);
 	else
@@ -364,7 +381,8 @@ static bool take_literal(struct sc_dial *d, const char *socket)
 }
 
 int sc_dial_new(struct sc_loop *loop, const char *host, uint16_t port, const char *socket,
-		sc_dial_done *done, void *arg, struct sc_dial **ret_dial, struct sc_err *err)
+		const char *broken, sc_dial_done *done, void *arg, struct sc_dial **ret_dial,
+		struct sc_err *err)
 {
 	struct sc_dial *d;
 	int rc;
@@ -381,6 +399,7 @@ int sc_dial_new(struct sc_loop *loop, const char *host, uint16_t port, const cha
 	d->port = port;
 	d->start = (struct sc_task){ .run = start_task, .arg = d };
 	memcpy(d->host, host, strlen(host) + 1);
+	snprintf(d->broken, sizeof(d->broken), "%s", broken ? broken : "");
 	for (size_t i = 0; i < SC_DIAL_ADDRESSES_MAX; i++)
 		d->attempts[i].fd = -1;
 	rc = sc_timer_new(loop, stagger_due, d, &d->stagger, err);
@@ -397,6 +416,11 @@ int sc_dial_new(struct sc_loop *loop, const char *host, uint16_t port, const cha
 out:
 	sc_dial_free(d);
 	return rc;
+}
+
+bool sc_dial_is_looking_up(const struct sc_dial *d)
+{
+	return d && d->lookup;
 }
 
 void sc_dial_free(struct sc_dial *d)

@@ -23,7 +23,7 @@
 #include "base/err.h"
 #include "net/loop/loop.h"
 
-enum { SC_DIAL_ADDRESSES_MAX = 16, SC_DIAL_STAGGER_MS = 250 };
+enum { SC_DIAL_ADDRESSES_MAX = 16, SC_DIAL_STAGGER_MS = 250, SC_DIAL_ADDRESS_TEXT = 128 };
 
 struct sc_dial;
 
@@ -31,10 +31,12 @@ struct sc_dial;
  * Told once, never from within sc_dial_new; the dial may be freed in it. */
 typedef void sc_dial_done(void *arg, int fd, const char *address, const struct sc_err *err);
 
-/* With SOCKET, a path, host and port are only for messages. All texts are copied. */
-int sc_dial_new(struct sc_loop *loop, const char *host, uint16_t port, const char *socket, sc_dial_done *done,
-		void *arg, struct sc_dial **ret_dial, struct sc_err *err);
+/* With SOCKET, a path, host and port are only for messages. All texts are copied.
+ * BROKEN, unless it is NULL or empty, is an address that has just connected but was of no use. It is tried last. */
+int sc_dial_new(struct sc_loop *loop, const char *host, uint16_t port, const char *socket, const char *broken,
+		sc_dial_done *done, void *arg, struct sc_dial **ret_dial, struct sc_err *err);
 void sc_dial_free(struct sc_dial *dial);
+bool sc_dial_is_looking_up(const struct sc_dial *dial); /* DIAL may be NULL */
 
 /* For tests: what a name means. Returns how many addresses, or a negative number. NULL = the
  * system's. */

@@ -321,6 +321,11 @@ bool sc_cursor_value(const struct sc_cursor *c, uint64_t *ret_offset)
 	return c->has_value;
 }
 
+const char *sc_cursor_path(const struct sc_cursor *c)
+{
+	return c->path;
+}
+
 bool sc_cursor_exists(const struct sc_cursor *c)
 {
 	return c->exists;

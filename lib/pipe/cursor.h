@@ -33,6 +33,7 @@ void sc_cursor_close(struct sc_cursor *cursor); /* saves nothing */
 /* The cursor stays in use until COMMAND has ended, even if this process ends first. */
 void sc_cursor_lend(struct sc_cursor *cursor, pid_t command);
 bool sc_cursor_value(const struct sc_cursor *cursor, uint64_t *ret_offset);
+const char *sc_cursor_path(const struct sc_cursor *cursor); /* after following a symbolic link */
 bool sc_cursor_exists(const struct sc_cursor *cursor);
 /* The error for a file that exists and holds no usable offset: always SC_E_DATA. */
 int sc_cursor_reject(const struct sc_cursor *cursor, struct sc_err *err);

@@ -138,12 +138,27 @@ static int keys_of_files(struct sc_aws *aws, const struct files *f, struct sc_er
 			   "the profile in the config file", err);
 }
 
+static bool credentials_value(const struct files *f, const char *key, const char *sub,
+			      struct sc_span *ret_value)
+{
+	struct sc_span value = SC_SPAN("");
+
+	if (sc_ini_get(sc_bytes_span(&f->credentials), f->profile, key, sub, &value) && value.len)
+		*ret_value = value;
+	return value.len > 0;
+}
+
+/* The config file comes first, because scripts rely on that, although the AWS CLI prefers the other. */
+static bool connection_value(const struct files *f, const char *key, const char *sub,
+			     struct sc_span *ret_value)
+{
+	return config_value(f, key, sub, ret_value) || credentials_value(f, key, sub, ret_value);
+}
+
 /* A setting that may be in either file. */
 static bool profile_value(const struct files *f, const char *key, struct sc_span *ret_value)
 {
-	return (sc_ini_get(sc_bytes_span(&f->credentials), f->profile, key, NULL, ret_value) &&
-		ret_value->len > 0) ||
-	       config_value(f, key, NULL, ret_value);
+	return credentials_value(f, key, NULL, ret_value) || config_value(f, key, NULL, ret_value);
 }
 
 /* 1: taken, 0: there is none. */
@@ -197,7 +212,7 @@ static int take_region(struct sc_aws *aws, const struct files *f, struct sc_err 
 	if (given)
 		value = sc_span_str(given);
 	else
-		config_value(f, "region", NULL, &value);
+		connection_value(f, "region", NULL, &value);
 	/* it becomes part of a host name and of a signature's scope */
 	for (size_t i = 0; i < value.len; i++) {
 		char c = value.data[i];
@@ -237,7 +252,9 @@ static bool find_endpoint(const struct files *f, struct sc_span *ret_value)
 			return true;
 	}
 	return config_value(f, "s3", "endpoint_url", ret_value) ||
-	       config_value(f, "endpoint_url", NULL, ret_value);
+	       config_value(f, "endpoint_url", NULL, ret_value) ||
+	       credentials_value(f, "s3", "endpoint_url", ret_value) ||
+	       credentials_value(f, "endpoint_url", NULL, ret_value);
 }
 
 static int take_endpoint(struct sc_aws *aws, const struct files *f, struct sc_err *err)
@@ -272,7 +289,7 @@ static int take_style(struct sc_aws *aws, const struct files *f, struct sc_err *
 	if (given)
 		value = sc_span_str(given);
 	else
-		config_value(f, "s3", "addressing_style", &value);
+		connection_value(f, "s3", "addressing_style", &value);
 	if (sc_span_is(value, "auto"))
 		aws->style = SC_AWS_AUTO;
 	else if (sc_span_is(value, given ? "yes" : "path"))
@@ -326,7 +343,7 @@ int sc_aws_load(bool anonymous, struct sc_aws *ret_aws, struct sc_err *err)
 		rc = take_checksum(&aws, err);
 	if (rc == 0 && bundle)
 		rc = keep(&aws.ca_file, sc_span_str(bundle), err);
-	else if (rc == 0 && config_value(&f, "ca_bundle", NULL, &value))
+	else if (rc == 0 && connection_value(&f, "ca_bundle", NULL, &value))
 		rc = keep(&aws.ca_file, value, err);
 	files_done(&f);
 	if (rc < 0)

@@ -110,6 +110,28 @@ recreate() { # LOG FIRST LAST
 	same <(seq 10) <(sc-log read copy --payload | jq .price)
 }
 
+@test "a mirror continues from a relay that was rebuilt, as the error advises" {
+	rebuild() { # LAST
+		recreate relay 1 "$1"
+		serve server relay
+	}
+	mirror() {
+		set -o pipefail
+		sc-sub "$url/relay" --after "$(sc-log source copy relay)" --cursor c --until-end |
+			sc-log append -q --source relay --mirror copy
+	}
+	sc-log create copy
+	rebuild 5
+	run -0 mirror
+	stop server
+	rebuild 8
+	run -79 mirror
+	[[ $output == *"rebuilt with the same offsets, remove only 'c.stream-id'"* ]]
+	rm c.stream-id
+	run -0 mirror
+	same <(sc-log read relay) <(sc-log read copy)
+}
+
 @test "the manual's derived log gets every row of a recreated log once" {
 	sc-log create B
 	for first in 101 104; do

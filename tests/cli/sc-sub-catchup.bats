@@ -31,6 +31,12 @@ make_log() {
 
 whole() { sc-sub "$url/t" --catch-up --archive "$shelf" --until-end --quiet "$@"; }
 
+@test "the archive's parent directory also works under a path prefix" {
+	make_log evict
+	serve server sc/t=t
+	prints all sc-sub "$url/sc/t" --from 1 --catch-up --archive shelf --until-end --quiet
+}
+
 @test "too_old and evicted rows come from the archive: the same bytes, once, in order" {
 	make_log stay
 	for kind in too_old evicted; do

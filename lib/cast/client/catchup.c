@@ -184,12 +184,13 @@ void sc_catchup_seek(struct sc_catchup *c, const struct sc_feed_seek *seek)
 	open_feed(c, "");
 }
 
-/* A stream's name that can be that of a folder. */
+/* A stream's name that can be that of a folder. A proxy may serve it under a prefix. */
 static const char *folder_name(const struct sc_catchup *c)
 {
-	const char *name = sc_session_stream(c->session);
+	const char *path = sc_session_stream(c->session), *slash = strrchr(path, '/');
+	const char *name = slash ? slash + 1 : path;
 
-	return *name && *name != '.' && !strchr(name, '/') ? name : "";
+	return *name != '.' ? name : "";
 }
 
 /* There is nothing at URL. Is it the folder where the archive is? */

@@ -41,16 +41,37 @@ static enum sc_outcome outcome_of(const struct sc_link *l, int64_t now_us)
 	return MAX(seen, l->credited);
 }
 
+static void note_attempt(struct sc_client *c, const struct sc_link *l, int64_t now_us)
+{
+	struct sc_rotation_server *server = sc_rotation_current(&c->rotation);
+
+	snprintf(server ? server->broken_address : c->broken_address, SC_DIAL_ADDRESS_TEXT, "%s",
+		 l->opened_us ? "" : l->address);
+	c->was_unreachable |= !l->opened_us && !l->status;
+	c->was_unavailable |= l->status >= 500;
+	if (l->status != 403 && l->status != 404)
+		c->refused_since_us = 0;
+	else if (!c->refused_since_us)
+		c->refused_since_us = now_us;
+}
+
+/* A proxy may send either during maintenance, and a starting server 403 until it knows its accounts. */
+static bool refusal_may_pass(const struct sc_client *c, int status, int64_t now_us)
+{
+	const bool was_down = c->down_since_us >= 0 || c->was_unavailable ||
+			      (c->was_unreachable && status == 403);
+
+	return was_down && c->refused_since_us &&
+	       now_us - c->refused_since_us < c->o.retry.refused_ms * 1000;
+}
+
 /* Would another try get the same answer? */
 static bool hopeless(const struct sc_client *c, const struct sc_link *l, int64_t now_us)
 {
 	int s = l->status;
 
-	if (c->o.retry.refused)
+	if (c->o.retry.refused || refusal_may_pass(c, s, now_us))
 		return false;
-	if ((s == 403 || s == 404) && c->down_since_us >= 0 &&
-	    now_us - c->down_since_us < c->o.retry.refused_ms * 1000)
-		return false; /* a proxy may send these during maintenance */
 	if (l->cause.code == SC_E_NOAUTH || s == 401 || s == 403 || s == 404 || s == 407 ||
 	    s == 410)
 		return true;
@@ -236,6 +257,8 @@ static void tell_ended(struct sc_client *c)
 		credit_connection(c, l, now);
 	if (!c->ever_open && l->cause.code)
 		c->unreached = l->cause;
+	if (!asked || l->opened_us)
+		note_attempt(c, l, now);
 	no_hope = !asked && hopeless(c, l, now);
 	if (no_hope && !sc_rotation_others_refused(&c->rotation)) {
 		l->refused = true;
@@ -608,6 +631,8 @@ void sc_client_ping(struct sc_client *c)
 
 int sc_client_check_reached(const struct sc_client *c, struct sc_err *err)
 {
+	const struct sc_client_retry *r = &c->o.retry;
+	const bool awaits_refusal = c->refused_since_us && r->refused_ms && !r->refused;
 	struct sc_err why = c->unreached;
 
 	if (c->ever_open)
@@ -615,12 +640,13 @@ int sc_client_check_reached(const struct sc_client *c, struct sc_err *err)
 	if (!why.code)
 		sc_err_set(&why, SC_E_UNAVAILABLE, "cannot connect",
 			   "the time limit expired before an attempt");
-	why.code = SC_E_UNAVAILABLE;
+	if (!awaits_refusal) /* which keeps its status if the time is up first */
+		why.code = SC_E_UNAVAILABLE;
 	if (!why.next[0])
 		sc_err_next(&why, "no connection was ever made: check the server and its address");
 	if (err)
 		*err = why;
-	return SC_E_UNAVAILABLE;
+	return why.code;
 }
 
 uint64_t sc_client_undelivered(const struct sc_client *c)

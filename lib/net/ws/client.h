@@ -42,7 +42,7 @@ struct sc_client_retry {
 	int64_t ceiling_ms; /* until this */
 	int64_t stable_ms;  /* a connection that lasted this long starts again small (or see sc_client_proved) */
 	bool refused;       /* try again after 401, 403, 404 and such too */
-	int64_t refused_ms; /* or after 403 and 404 only, for this long after losing a connection */
+	int64_t refused_ms; /* or after 403 and 404 only, for this long in a row, if the server was down before */
 	bool at_once;       /* no wait after a connection that lasted stable_ms */
 };
 

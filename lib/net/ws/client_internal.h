@@ -40,7 +40,7 @@ struct sc_link {
 	struct sc_httpanswer response; /* of an event stream */
 	enum sc_client_format format;
 	struct sc_span media_type;     /* in the client's `in`, until the body is read */
-	char address[160];
+	char address[SC_DIAL_ADDRESS_TEXT];
 	struct sc_watch *watch;
 	struct sc_timer *timer;
 	struct sc_task again;          /* there may be more to read, though the socket does not say so */
@@ -93,6 +93,9 @@ struct sc_client {
 	struct sc_rotation rotation;   /* all-zero with one server */
 	struct sc_err outage;          /* the last failure that was not a refusal */
 	int64_t down_since_us, trouble_since_us; /* -1: not */
+	int64_t refused_since_us;                /* in an unbroken series of 403 and 404; or 0 */
+	bool was_unreachable, was_unavailable;   /* an attempt got no response; a 5xx */
+	char broken_address[SC_DIAL_ADDRESS_TEXT]; /* with one URL; see sc_dial_new */
 	uint64_t number;
 	struct sc_err unreached;       /* why no connection has been made yet */
 };

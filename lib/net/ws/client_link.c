@@ -609,6 +609,7 @@ void sc_link_begin(struct sc_link *l)
 		rc = sc_tls_context_new(&files, &c->tls, &err);
 	l->net.tls_context = c->tls;
 	l->net.server_name = l->target.anonymous ? NULL : c->o.server_name;
+	l->net.broken_address = server ? server->broken_address : c->broken_address;
 	l->net.scheme_proven = c->ever_open && (!server || server->reached);
 	if (rc < 0 || sc_transport_dial(&l->net, c->loop, dialed, l, &err) < 0)
 		sc_link_fail(l, &err);

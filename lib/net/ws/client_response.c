@@ -71,6 +71,9 @@ static int refused(struct sc_link *l, const struct sc_httphead *head, struct sc_
 	else if (head->status == 200)
 		sc_err_next(err, "check the URL; a proxy must use HTTP/1.1 and forward the Upgrade "
 				 "and Connection headers");
+	else if (head->status == 451)
+		sc_err_next(err, "the service is blocked for your country; use its address for "
+				 "your region, if it has one");
 	else if (head->status == 404)
 		sc_err_next(err, "check the path of the URL");
 	else if (head->status >= 300 && head->status < 400 && !l->target.secret &&

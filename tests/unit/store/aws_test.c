@@ -209,6 +209,18 @@ TEST(the_checksum_follows_the_endpoint_unless_it_is_set)
 	CHECK_STR(loaded(), "configuration");
 }
 
+TEST(the_credentials_file_supplies_what_the_config_file_lacks)
+{
+	static const char credentials[] =
+		"[default]\naws_access_key_id=A\naws_secret_access_key=B\n"
+		"region=eu-north-1\nendpoint_url=http://127.0.0.1:1\n";
+
+	begin(credentials, "");
+	CHECK_STR(loaded(), "A|B|-|eu-north-1|http://127.0.0.1:1|0");
+	begin(credentials, "[default]\nregion=eu-west-1\nendpoint_url=http://127.0.0.1:2\n");
+	CHECK_STR(loaded(), "A|B|-|eu-west-1|http://127.0.0.1:2|0");
+}
+
 TEST(bucket_urls)
 {
 	char region[] = "eu-west-1", cn[] = "cn-north-1", plain[] = "http://h:9000",

@@ -14,6 +14,7 @@
 #ifndef SC_NET_HTTP_CLIENT_ROTATION_H
 #define SC_NET_HTTP_CLIENT_ROTATION_H
 
+#include "net/dial.h"
 #include "net/url.h"
 
 struct sc_rotation_server {
@@ -23,6 +24,7 @@ struct sc_rotation_server {
 	bool failed;           /* in this round */
 	bool refused;          /* its last failure was one that a retry would repeat */
 	bool reached;          /* the caller's: a connection has been open */
+	char broken_address[SC_DIAL_ADDRESS_TEXT]; /* the caller's; see sc_dial_new */
 };
 
 struct sc_rotation {

@@ -84,7 +84,8 @@ int sc_transport_dial(struct sc_transport *t, struct sc_loop *loop, sc_dial_done
 {
 	const struct sc_url *to = t->proxy.kind == SC_PROXY_NONE ? &t->url : &t->proxy.url;
 
-	return sc_dial_new(loop, to->host, to->port, to->socket, done, arg, &t->dial, err);
+	return sc_dial_new(loop, to->host, to->port, to->socket, t->broken_address, done, arg,
+			   &t->dial, err);
 }
 
 /* Enters the next state that applies to this URL and proxy. */
@@ -172,9 +173,12 @@ void sc_transport_timed_out(const struct sc_transport *t, int64_t limit_ms, stru
 		[SC_TRANSPORT_PROXY] = "for the proxy's response",
 		[SC_TRANSPORT_TLS] = "for TLS",
 	};
+	const bool looks_up = sc_dial_is_looking_up(t->dial);
 
 	sc_err_set(err, SC_E_TIMEOUT, "cannot connect to", "timed out after %lld ms waiting %s",
-		   (long long)limit_ms, steps[t->state]);
+		   (long long)limit_ms, looks_up ? "for the look-up of its name" : steps[t->state]);
+	if (looks_up)
+		sc_err_next(err, "check the DNS settings, or raise --connect-timeout");
 }
 
 void sc_transport_close(struct sc_transport *t)

@@ -28,6 +28,7 @@ enum sc_transport_state {
 struct sc_transport { /* zero it, set fd to -1 and initialize `out` */
 	struct sc_tls_context *tls_context; /* set by the caller if the URL or the proxy uses TLS */
 	const char *server_name;            /* set by the caller; NULL for the URL's host */
+	const char *broken_address;         /* may be set by the caller; see sc_dial_new */
 	bool scheme_proven;                 /* set by the caller once the URL has worked */
 	struct sc_bytes out;                /* the caller appends, sc_transport_flush sends */
 	size_t out_at;

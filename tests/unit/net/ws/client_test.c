@@ -321,9 +321,11 @@ static void script_open_then_403(struct peer *p)
 {
 	PEER_CHECK(p, peer_accept_upgrade(p));
 	PEER_CHECK(p, peer_close(p, 1000, ""));
-	PEER_CHECK(p, peer_accept(p) && peer_read_head(p));
-	usleep(20000); /* at least */
-	PEER_CHECK(p, peer_puts(p, "HTTP/1.1 403 x\r\n\r\n"));
+	for (int i = 0; i < 2; i++) {
+		PEER_CHECK(p, peer_accept(p) && peer_read_head(p));
+		usleep(20000); /* at least */
+		PEER_CHECK(p, peer_puts(p, "HTTP/1.1 403 x\r\n\r\n"));
+	}
 }
 
 TEST(a_refusal_after_a_connection_is_final_once_its_time_is_over)
@@ -332,7 +334,7 @@ TEST(a_refusal_after_a_connection_is_final_once_its_time_is_over)
 	w.o.retry.refused_ms = 10;
 	w.o.retry.tries = 5;
 	watcher_run(&w, url);
-	finish("open lost:1000 fail:403 end:not_authorised");
+	finish("open lost:1000 fail:403 fail:403 end:not_authorised");
 }
 
 TEST(the_hook_may_overrule_the_policy)
