@@ -10,6 +10,7 @@
 /* Two flags, and above them the number of deferrals. */
 enum { REQUESTED = 1, SUSPENDING = 2, DEFERRAL = 4 };
 static atomic_int state;
+static void (*suspend)(void); /* set by the setup, so that libsc links no signal handling */
 
 static void suspend_if_due(void)
 {
@@ -52,6 +53,7 @@ void sc_suspend_setup(void)
 	const struct sigaction handler = { .sa_handler = on_suspend, .sa_flags = SA_RESTART };
 	struct sigaction inherited;
 
+	suspend = suspend_if_due;
 	if (sigaction(SIGTSTP, NULL, &inherited) == 0 && inherited.sa_handler == SIG_DFL)
 		sigaction(SIGTSTP, &handler, NULL);
 }
@@ -67,5 +69,5 @@ void sc_suspend_allow(void)
 {
 	state -= DEFERRAL;
 	if (state == REQUESTED)
-		suspend_if_due();
+		suspend();
 }

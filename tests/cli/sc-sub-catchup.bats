@@ -33,8 +33,11 @@ whole() { sc-sub "$url/t" --catch-up --archive "$shelf" --until-end --quiet "$@"
 
 @test "the archive's parent directory also works under a path prefix" {
 	make_log evict
-	serve server sc/t=t
-	prints all sc-sub "$url/sc/t" --from 1 --catch-up --archive shelf --until-end --quiet
+	serve server t
+	echo "{ sed -u 's|/sc/t|/t|; q'; cat; } | socat - TCP:127.0.0.1:$port" >strip-prefix
+	start proxy socat UNIX-LISTEN:proxy,fork EXEC:'sh strip-prefix'
+	wait_for test -S proxy
+	prints all sc-sub ws+unix:proxy:/sc/t --from 1 --catch-up --archive shelf --until-end --quiet
 }
 
 @test "too_old and evicted rows come from the archive: the same bytes, once, in order" {

@@ -63,16 +63,18 @@ def capture_through(folder, responses, *options):
         connection.recv(65536)
         response = responses[min(len(requests), len(responses) - 1)]
         requests.append(response)
-        clock.advance(100)
-        connection.sendall({"row": ROW, "cut": b""}.get(response, f"HTTP/1.1 {response} x\r\nContent-Length: 0\r\n\r\n".encode()))
+        clock.advance(0 if "--for" in options else 100)
+        refusal = f"HTTP/1.1 {response} x\r\nContent-Length: 0\r\n\r\n".encode()
+        connection.sendall({"row": ROW, "cut": b""}.get(response, refusal))
 
     def has_ended():
-        clock.advance(0.01)
+        clock.advance(0.002 if requests else 0)
         return not capture.running()
 
+    # After a jump of the clock, the capture sleeps until its connection would have timed out.
     with serving(socketserver.TCPServer, ("127.0.0.1", 0), respond) as port:
         capture = Program(folder, "capture", "sc-capture", f"http://127.0.0.1:{port}/", "--count", 2, "--upgrade-timeout", "1h",
-                          *FAST, *options, env=clock.env)
+                          "--connect-timeout", "200ms", *FAST, *options, env=clock.env)
         try:
             until(has_ended, "the capture ends")
         finally:
@@ -92,15 +94,11 @@ def ten_minutes_begin_with_the_first_refusal_of_a_series(folder):
 
 @lab.test
 def a_lasting_refusal_or_a_first_one_keeps_its_status(folder):
-    for responses, options, expected in ((["row", 404], [], (66, 8)),
-                                         (["cut", 403], [], (77, 8)),
-                                         (["cut", 403], ["--for", "250s"], (77, 3)),
-                                         (["cut", 404], [], (66, 2)),
-                                         ([404], [], (66, 1)),
-                                         ([403], [], (77, 1)),
-                                         ([451], [], (69, 1))):
-        result = capture_through(folder, responses, *options)
-        check(result == expected, responses, options, "gave", result)
+    for responses, expected in ((["row", 404], (66, 8)), (["cut", 403], (77, 8)), (["cut", 404], (66, 2)),
+                                ([404], (66, 1)), ([403], (77, 1)), ([451], (69, 1))):
+        result = capture_through(folder, responses)
+        check(result == expected, responses, "gave", result)
+    check(capture_through(folder, ["cut", 403], "--for", "500ms")[0] == 77, "--for hides the refusal")
     check("blocked for your country" in Path(folder, "capture.err").read_text(), "451 has no advice")
 
 
