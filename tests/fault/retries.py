@@ -74,7 +74,7 @@ def capture_through(folder, responses, *options):
     # After a jump of the clock, the capture sleeps until its connection would have timed out.
     with serving(socketserver.TCPServer, ("127.0.0.1", 0), respond) as port:
         capture = Program(folder, "capture", "sc-capture", f"http://127.0.0.1:{port}/", "--count", 2, "--upgrade-timeout", "1h",
-                          "--connect-timeout", "200ms", *FAST, *options, env=clock.env)
+                          "--sse", "--connect-timeout", "200ms", *FAST, *options, env=clock.env)
         try:
             until(has_ended, "the capture ends")
         finally:
