@@ -68,10 +68,9 @@ static void look(struct sc_stream *s, uint64_t visible)
 		begin_again(s);
 	for (struct sc_span rest = sc_bytes_span(&lines); rc == 0 && rest.len;)
 		rc = add_line(all, sc_span_split(&rest, '\n'));
-	if (rc < 0) {
-		all->is_damaged = true;
+	all->is_unreadable = rc < 0;
+	if (rc < 0)
 		sc_outage_tail_done(&all->tail);
-	}
 	all->covered = MAX(all->covered, MAX(visible, sc_ring_head(s->ring)->last));
 	sc_bytes_done(&lines);
 }
@@ -89,6 +88,8 @@ static struct sc_span notice_for(const struct sc_subscriber *sub)
 {
 	const struct sc_stream_outages *all = &sub->stream->outages;
 
+	if (all->is_unreadable && !sub->outages.knows_unreadable)
+		return NOTICE(SC_OUTAGES_UNREADABLE);
 	if (all->is_damaged && !sub->outages.knows_damage)
 		return NOTICE(SC_OUTAGES_DAMAGED);
 	if (!all->count && sub->greeting.len && !sub->outages.got_notice)
@@ -174,7 +175,10 @@ void sc_subscriber_outages_sent(struct sc_subscriber *sub, size_t bytes)
 
 	if (bytes && sub->pending_frames.data == all->notice) {
 		sub->outages.got_notice = true;
-		sub->outages.knows_damage = all->is_damaged;
+		if (all->is_unreadable && !sub->outages.knows_unreadable)
+			sub->outages.knows_unreadable = true;
+		else
+			sub->outages.knows_damage = all->is_damaged;
 	} else {
 		while (bytes)
 			bytes -= all->items[sub->outages.next++].len;

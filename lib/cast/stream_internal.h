@@ -57,12 +57,12 @@ struct sc_stream_outages {
 	struct sc_outage_frame *items;
 	size_t count, cap;
 	uint64_t covered; /* the outages before the rows up to this offset have been read */
-	bool is_damaged;
-	char notice[40]; /* the pending frame, if it is "none" or "damaged" */
+	bool is_damaged, is_unreadable;
+	char notice[40]; /* the pending frame, if it has a string in place of a line */
 };
 
 struct sc_subscriber_outages {
-	bool are_wanted, got_notice, knows_damage;
+	bool are_wanted, got_notice, knows_damage, knows_unreadable;
 	uint64_t start; /* its first offset; 0 until it has a greeting */
 	size_t next;    /* the first of the stream's items that was neither sent nor skipped */
 };

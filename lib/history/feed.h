@@ -74,6 +74,7 @@ struct sc_feed_info {
 	uint64_t last_offset;     /* of the last row held; 0 when none is */
 	uint64_t start;           /* FROM; for 0, the earliest */
 	struct sc_span outages;   /* if requested; the feed owns it */
+	const struct sc_err *outages_err; /* likewise: why they could not be read, or NULL */
 	bool is_uncounted;        /* a seek by row has found no count to go by */
 	bool excludes_expired;    /* a seek by time is known to match no row before the archive's first */
 	uint64_t sparse_from;     /* as in struct sc_settings */

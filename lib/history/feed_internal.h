@@ -68,6 +68,7 @@ struct sc_feed {
 	struct sc_feed_seek seek; /* determines `at`, unless it is zero */
 	bool optional, survey, started;
 	struct sc_bytes outages; /* its maximum is 0 unless they were requested */
+	struct sc_err outages_err;
 	struct sc_ahead ahead;
 	struct sc_segment_skip skip; /* passes `ahead` to the reader */
 	struct sc_feed_worker *worker; /* whose handle it is; changed with the lock */

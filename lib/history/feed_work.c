@@ -310,8 +310,9 @@ static int describe(struct sc_feed *feed, struct sc_feed_info *info, struct sc_e
 		rc = search(feed, archive, info, err);
 	else if (feed->at && feed->survey)
 		rc = sc_history_survey(archive, feed->at, &info->extent, err);
-	if (rc >= 0 && feed->outages.max)
-		rc = sc_archive_outages_get(archive, &feed->outages, err);
+	if (rc >= 0 && feed->outages.max &&
+	    sc_archive_outages_get(archive, &feed->outages, &feed->outages_err) < 0)
+		info->outages_err = &feed->outages_err;
 	info->outages = sc_bytes_span(&feed->outages);
 	state = sc_archive_state(archive);
 	info->extent.first = state.first_offset;

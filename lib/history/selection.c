@@ -28,7 +28,7 @@ int sc_selection_check_outages(const struct sc_selection *s, bool has_command, c
 	if (s->outages && s->payload && !has_command) {
 		sc_err_set(err, SC_E_USAGE, tried,
 			   "with --payload, a message could pass for an outage");
-		return sc_err_next(err, "omit --payload, or add --exec");
+		return sc_err_next(err, "omit --payload");
 	}
 	return 0;
 }

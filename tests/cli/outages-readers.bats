@@ -161,6 +161,33 @@ all_give() { for reader in read_log catchup sub; do gives "$1" "$reader" "${@:2}
 	done
 }
 
+@test "an unreadable record stops only a reader with --outages, before its cursor moves" {
+	mkdir A
+	sc-seal t --force --archive A
+	for record in t/outages.jsonl A/t/outages.jsonl; do
+		[[ $record == t/* ]] || sc-log trim t --before 10
+		serve server t
+		mv $record saved
+		ln -s outages.jsonl $record
+		run -0 --separate-stderr sub --catch-up --from 1 --contiguous
+		[[ ${#lines[@]} == 9 && $stderr == *'cannot read'*outages.jsonl* ]]
+		echo 0 >c
+		run -74 sub --catch-up --cursor c --outages
+		[[ $record == A/* || $(sc-log info t 2>&1) == *'symbolic links'* ]]
+		mv saved $record
+		gives "$ALL" sub --catch-up --cursor c
+	done
+}
+
+@test "a server that cannot read the record is left for one that can" {
+	good=$url
+	mkdir other
+	cp -r t other
+	ln -sf outages.jsonl other/t/outages.jsonl
+	serve second other/t
+	gives "$ALL" sub "$good/t" --from 1
+}
+
 @test "options that would hide an outage's place are refused" {
 	for command in {read_log,catchup,sub}' --'{payload,latest=.} 'catchup --'{reverse,verify} {catchup,read_log}' ./t' 'sc-log tail t -p'; do
 		# shellcheck disable=SC2086

@@ -132,12 +132,12 @@ def absence_and_damage_are_reported_once(folder: str) -> None:
         assert client.through(GREETING) == [NONE, GREETING]
         t.record.mkdir()
         t.append(6, 6)
-        assert client.through(b"[6,")[:-1] == [DAMAGED]
+        assert client.through(b"[6,")[:-1] == [b'{"sc_outage":"unreadable"}']
         t.record.rmdir()
         t.record.write_text("rotten\n")
         outage = t.store(7)
         t.append(7, 7)
-        assert client.through(b"[7,")[:-1] == [outage]
+        assert client.through(b"[7,")[:-1] == [DAMAGED, outage]
         assert t.connect(1).through(GREETING) == [DAMAGED, outage, GREETING]
 
 

@@ -259,7 +259,7 @@ static int check_open(struct sc_catchup *c)
 		share_sparse_from(c, &kept, info.sparse_from);
 		rc = sc_session_archive_begin(c->session, &kept, &err);
 	}
-	if (rc >= 0 && c->o.outages && c->o.outages(c->o.arg, info.outages, &err) < 0)
+	if (rc >= 0 && c->o.outages && c->o.outages(c->o.arg, &info, &err) < 0)
 		rc = err.code;
 	if (rc < 0 || sc_session_resume(c->session) < kept.extent.first ||
 	    sc_session_resume(c->session) >= kept.extent.next) { /* a gap may end at the server */

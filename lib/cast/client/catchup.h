@@ -34,7 +34,7 @@ struct sc_catchup_options {
 	/* The result of sc_catchup_seek; `done` follows. */
 	void (*found)(void *arg, const struct sc_feed_info *archive);
 	/* The archive's record of outages, before its rows. May be NULL. */
-	int (*outages)(void *arg, struct sc_span lines, struct sc_err *err);
+	int (*outages)(void *arg, const struct sc_feed_info *archive, struct sc_err *err);
 	void *arg;
 	uint64_t *sparse_from; /* or NULL; set to the archive's before its first row */
 };

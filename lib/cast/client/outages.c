@@ -13,15 +13,31 @@ bool sc_subscription_wants_outages(const struct subscription *s)
 	       sc_outages_are_reported(s->o->session.contiguous);
 }
 
+static void warn_of_fault(struct subscription *s, const struct sc_err *fault)
+{
+	if (!s->missed.has_warned_of_damage)
+		sc_say_loss(fault);
+	s->missed.has_warned_of_damage = true;
+}
+
 static void warn_of_damage(struct subscription *s)
 {
 	struct sc_err warning;
 
-	if (s->missed.has_warned_of_damage)
-		return;
-	s->missed.has_warned_of_damage = true;
 	sc_outages_describe_damage(sc_session_stream(s->session), &warning);
-	sc_say_loss(&warning);
+	warn_of_fault(s, &warning);
+}
+
+/* Rows must not pass an outage that the user asked for. */
+static int take_unreadable(struct subscription *s, struct sc_err *err)
+{
+	sc_err_set(err, SC_E_IO, "cannot get the outages",
+		   "the server cannot read the log's " SC_OUTAGES_FILE);
+	sc_err_next(err, "run sc-log info on that log, as the server's user, for the reason");
+	if (s->o->selection.outages)
+		return sc_pipe_refused(&s->pipe, err);
+	warn_of_fault(s, err);
+	return 0;
 }
 
 static void warn_of_absence(struct subscription *s, const char *text)
@@ -51,9 +67,8 @@ void sc_subscription_outages_begin(struct subscription *s, uint64_t first)
 	queue->is_explicit = sc_session_explicit(s->session);
 }
 
-int sc_subscription_outages_add(void *arg, struct sc_span lines, struct sc_err *err)
+static int add_lines(struct subscription *s, struct sc_span lines, struct sc_err *err)
 {
-	struct subscription *s = arg;
 	int rc;
 
 	sc_subscription_outages_begin(s, sc_session_resume(s->session));
@@ -61,6 +76,21 @@ int sc_subscription_outages_add(void *arg, struct sc_span lines, struct sc_err *
 	if (rc > 0)
 		warn_of_damage(s);
 	return MIN(rc, 0);
+}
+
+int sc_subscription_outages_archived(void *arg, const struct sc_feed_info *archive,
+				     struct sc_err *err)
+{
+	struct subscription *s = arg;
+
+	if (!archive->outages_err)
+		return add_lines(s, archive->outages, err);
+	if (s->o->selection.outages) {
+		*err = *archive->outages_err;
+		return err->code;
+	}
+	warn_of_fault(s, archive->outages_err);
+	return 0;
 }
 
 /* Until its greeting is accepted, the server may have another stream. */
@@ -77,8 +107,10 @@ bool sc_subscription_outages_message(struct subscription *s, struct sc_span mess
 		warn_of_absence(s, SC_OUTAGES_NO_RECORD);
 	} else if (sc_span_is(value, SC_OUTAGES_DAMAGED)) {
 		warn_of_damage(s);
+	} else if (sc_span_is(value, SC_OUTAGES_UNREADABLE)) {
+		rc = take_unreadable(s, &err);
 	} else if (sc_session_greeted(s->session)) {
-		rc = sc_subscription_outages_add(s, value, &err);
+		rc = add_lines(s, value, &err);
 	} else if (SC_BYTES_JOIN(&s->missed.early, value, SC_SPAN("\n")) < 0) {
 		rc = sc_err_nomem(&err, "cannot keep an outage");
 	}
@@ -89,7 +121,7 @@ bool sc_subscription_outages_message(struct subscription *s, struct sc_span mess
 
 int sc_subscription_outages_greeted(struct subscription *s, struct sc_err *err)
 {
-	int rc = sc_subscription_outages_add(s, sc_bytes_span(&s->missed.early), err);
+	int rc = add_lines(s, sc_bytes_span(&s->missed.early), err);
 
 	sc_bytes_done(&s->missed.early);
 	if (!s->missed.are_offered)

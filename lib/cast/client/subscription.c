@@ -681,7 +681,7 @@ static int set_up_catchup(struct subscription *s, struct sc_err *err)
 		.batch = on_batch,
 		.done = on_caught_up,
 		.found = on_found,
-		.outages = sc_subscription_wants_outages(s) ? sc_subscription_outages_add : NULL,
+		.outages = sc_subscription_wants_outages(s) ? sc_subscription_outages_archived : NULL,
 		.sparse_from = &s->sparse_from,
 		.arg = s,
 	};

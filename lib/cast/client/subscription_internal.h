@@ -64,7 +64,7 @@ void sc_subscription_outages_opened(struct subscription *s, const struct sc_clie
 /* False if the text MESSAGE is not about outages. */
 bool sc_subscription_outages_message(struct subscription *s, struct sc_span message);
 int sc_subscription_outages_greeted(struct subscription *s, struct sc_err *err);
-int sc_subscription_outages_add(void *arg, struct sc_span lines, struct sc_err *err);
+int sc_subscription_outages_archived(void *arg, const struct sc_feed_info *archive, struct sc_err *err);
 /* Only the first known offset counts. */
 void sc_subscription_outages_begin(struct subscription *s, uint64_t first);
 void sc_subscription_outage_passed(void *arg, const struct sc_outage *outage);

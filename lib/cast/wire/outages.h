@@ -14,6 +14,7 @@
 #define SC_OUTAGES_HEADER "Sc-Outages"
 #define SC_OUTAGES_FIELD SC_OUTAGES_HEADER ": 1\r\n"
 #define SC_OUTAGES_NONE "\"none\""       /* the stream has no record of outages */
-#define SC_OUTAGES_DAMAGED "\"damaged\"" /* a part of it is damaged or unreadable */
+#define SC_OUTAGES_DAMAGED "\"damaged\"" /* a part of it is damaged */
+#define SC_OUTAGES_UNREADABLE "\"unreadable\""
 
 #endif
