@@ -16,7 +16,7 @@
 
 #define MAY_BE_MISSING "messages may be missing"
 
-/* A replica that was created later than its log has only the later ones itself. */
+/* A replica may lack those of the rows that it did not get from the store. */
 static bool needs_archive(const struct sc_history *h)
 {
 	return !h->log || sc_log_store(h->log);

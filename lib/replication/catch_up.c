@@ -3,6 +3,7 @@
 
 #include "base/plural.h"
 #include "history/history.h"
+#include "log/report/outages.h"
 #include "replication/replication_internal.h"
 
 #define ATTEMPTS 3 /* a read-only database may advance between two reads */
@@ -109,6 +110,30 @@ static int copy_rows(struct sc_site *site, struct sc_applier *a, struct sc_archi
 	return rc < 0 ? rc : at.rows == base->at.rows && at.bytes == base->at.bytes;
 }
 
+/* The deleted commits carried the outages below END. The archive's losses are not the replica's. */
+static int copy_outages(struct sc_site *site, struct sc_applier *a, struct sc_archive *archive,
+			uint64_t end, struct sc_err *err)
+{
+	struct sc_bytes all = SC_OUTAGES_TEXT, wanted = all;
+	struct sc_outage o;
+	int rc = sc_archive_outages_get(archive, &all, err);
+
+	for (struct sc_span rest = sc_bytes_span(&all); rc == 0 && sc_outages_next(&rest, &o);)
+		if (o.next_offset < end && sc_outage_put(&o, &wanted) < 0)
+			rc = sc_err_nomem(err, "cannot replicate");
+	if (rc == 0 && wanted.len)
+		rc = sc_outages_merge(a->log, &wanted, err);
+	sc_bytes_done(&wanted);
+	sc_bytes_done(&all);
+	if (rc == 0 || rc == SC_E_TIMEOUT || rc == SC_E_UNAVAILABLE || rc == SC_E_NOMEM)
+		return rc;
+	/* No retry would help, and a fault of this file must not keep the rows from a replica. */
+	sc_err_next(err, "the replica will lack the outages of these rows");
+	sc_site_warn(site->o, err);
+	sc_err_clear(err);
+	return 0;
+}
+
 /* Fetches from the archive what lies between the replica's end and the store's beginning. */
 static int fill_gap(struct sc_site *site, struct sc_applier *a, const struct sc_log_point *state,
 		    const struct sc_base *base, struct sc_err *err)
@@ -135,6 +160,8 @@ static int fill_gap(struct sc_site *site, struct sc_applier *a, const struct sc_
 				   "to get a new replica without these rows");
 	if (rc == 0)
 		rc = check_join(a, archive, state, err);
+	if (rc == 0)
+		rc = copy_outages(site, a, archive, base->next, err);
 	if (rc == 0)
 		rc = copy_rows(site, a, archive, state, base, err);
 	sc_archive_close(archive);

@@ -132,6 +132,25 @@ stored() { # LOG TEXT: each outage as OFFSET:ENDED_MINUTE
 	same a/t/outages.jsonl b/t/outages.jsonl
 }
 
+@test "a replica that reads rows from the archive gets their outages, or a warning" {
+	replication_setup
+	mkdir archive
+	pairs 1 | lead a --create --mirror
+	update lagging
+	update denied
+	{ outage 1 2 2 && pairs 2; } | lead a --mirror
+	sc-seal -q --force --archive archive a/t
+	lead a --keep-store 0s </dev/null
+	for name in lagging new; do
+		update $name
+		prints <(sc-log read a/t --outages) sc-log read $name/t --outages
+	done
+	ln -sf outages.jsonl archive/t/outages.jsonl
+	run -0 update denied
+	[[ $output == *'will lack the outages'* ]]
+	agree a denied
+}
+
 @test "the archive has an outage before the rows after it, and info lists it" {
 	{ pairs 1 && outage 1 2 2 && pairs 2; } | copy --mirror t
 	mkdir archive
