@@ -126,6 +126,19 @@ int sc_outage_queue_add(struct sc_outage_queue *q, struct sc_span lines, struct 
 	return damaged;
 }
 
+uint64_t sc_outage_queue_first_after(const struct sc_outage_queue *q, int64_t time_us)
+{
+	uint64_t first = UINT64_MAX;
+
+	for (struct sc_table_entry *at = NULL; (at = sc_table_next(&q->known, at));) {
+		const struct sc_outage *o = &((struct entry *)at)->outage;
+
+		if (o->ended_us > time_us)
+			first = MIN(first, o->next_offset);
+	}
+	return first;
+}
+
 /*
  * A revision of an outage before the start needs no row after it, because a recording may end with
  * one. A job that has no new row must not get it in every run, though.

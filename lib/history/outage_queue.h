@@ -40,6 +40,8 @@ void sc_outage_count(struct sc_outage_counts *counts, const struct sc_outage *ou
 
 /* Adds LINES of a record of outages. Returns how many of them are damaged. */
 int sc_outage_queue_add(struct sc_outage_queue *queue, struct sc_span lines, struct sc_err *err);
+/* The lowest offset of an outage that ended after TIME_US, or UINT64_MAX. */
+uint64_t sc_outage_queue_first_after(const struct sc_outage_queue *queue, int64_t time_us);
 /* No outage is due before a row below this offset. */
 static inline uint64_t sc_outage_queue_due(const struct sc_outage_queue *queue)
 {

@@ -122,6 +122,20 @@ all_give() { for reader in read_log catchup sub; do gives "$1" "$reader" "${@:2}
 	same local.out remote.out
 }
 
+@test "after a --since in the future, a filter in the URL hides no outage" {
+	since=$((EPOCHSECONDS + 600))
+	second=$((since - EPOCH))
+	job=(--since "@$since" --until "@$((since + 25))" --outages -v)
+	start one sc-sub "$url/t?where=%7B%22a%22:1%7D" "${job[@]}"
+	start none sc-sub "$url/t?where=%7B%22b%22:1%7D" "${job[@]}"
+	for name in one none; do wait_for grep -q connected $name.err; done
+	record '"gap", 91, 92, 10' "'start', $((second + 1)), $((second + 2)), 11"
+	printf '[%s,%s000000,%s]\n' 10 $((since - 10)) '{}' 11 $((since + 10)) '{}' \
+		12 $((since + 20)) '{"a":1}' 13 $((since + 30)) '{"a":1,"b":1}' | sc-log append -q --mirror t
+	wait_for shows 'start@11 12' one.out
+	wait_for shows start@11 none.out
+}
+
 @test "a reader that was stopped during a revision gets it, but an idle job does not get it in every run" {
 	record '"start", 52, 95, 6, last_offset=6, revised_offset=10'
 	all_give '7 8 start@6 9' --from 7

@@ -67,6 +67,15 @@ void sc_subscription_outages_begin(struct subscription *s, uint64_t first)
 	queue->is_explicit = sc_session_explicit(s->session);
 }
 
+/* A filter in the URL may have hidden the first rows after that time, which outages can precede. */
+void sc_subscription_outages_reach_since(struct subscription *s, uint64_t first)
+{
+	struct sc_outage_queue *queue = sc_delivery_outages(s->delivery);
+	const uint64_t outage = sc_outage_queue_first_after(queue, s->query.o.range.since_us);
+
+	queue->start = MIN(first, outage);
+}
+
 static int add_lines(struct subscription *s, struct sc_span lines, struct sc_err *err)
 {
 	int rc;
@@ -159,6 +168,8 @@ void sc_subscription_outages_end(struct subscription *s)
 	const uint64_t end = MIN(o->to ? o->to + 1 : UINT64_MAX,
 				 o->until_end ? s->missed.first_end : UINT64_MAX);
 
+	if (is_last_run && s->query.early)
+		sc_subscription_outages_reach_since(s, UINT64_MAX);
 	if (is_last_run && o->has_until)
 		sc_delivery_pass_outages(s->delivery, 0, ends_at_offset ? 0 : o->until_us);
 	else

@@ -264,6 +264,8 @@ static int deliver(struct subscription *s, const struct sc_data *row, struct sc_
 		return sc_rows_remember(sc_delivery_rows(s->delivery), row, err);
 	if (!s->unfinished && row->has_offset)
 		s->unfinished = row->offset;
+	if (early)
+		sc_subscription_outages_reach_since(s, row->offset);
 	rc = early ? save_start(s, row->offset, err) : 0;
 	if (rc == 0 && sc_lookback_begin(&s->window, row))
 		return look_back(s, err);
@@ -681,7 +683,8 @@ static int set_up_catchup(struct subscription *s, struct sc_err *err)
 		.batch = on_batch,
 		.done = on_caught_up,
 		.found = on_found,
-		.outages = sc_subscription_wants_outages(s) ? sc_subscription_outages_archived : NULL,
+		.outages = sc_subscription_wants_outages(s) ? sc_subscription_outages_archived
+							    : NULL,
 		.sparse_from = &s->sparse_from,
 		.arg = s,
 	};

@@ -67,6 +67,8 @@ int sc_subscription_outages_greeted(struct subscription *s, struct sc_err *err);
 int sc_subscription_outages_archived(void *arg, const struct sc_feed_info *archive, struct sc_err *err);
 /* Only the first known offset counts. */
 void sc_subscription_outages_begin(struct subscription *s, uint64_t first);
+/* Instead, if --since was in the future. FIRST is the first row after that time, or UINT64_MAX. */
+void sc_subscription_outages_reach_since(struct subscription *s, uint64_t first);
 void sc_subscription_outage_passed(void *arg, const struct sc_outage *outage);
 void sc_subscription_outages_end(struct subscription *s); /* of the requested range */
 void sc_subscription_outages_report(struct subscription *s);
