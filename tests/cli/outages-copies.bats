@@ -138,7 +138,7 @@ stored() { # LOG TEXT: each outage as OFFSET:ENDED_MINUTE
 	pairs 1 | lead a --create --mirror
 	update lagging
 	update denied
-	{ outage 1 2 2 && pairs 2; } | lead a --mirror
+	{ outage 1 2 2 && pairs 2 && outage 3 4 3 && pairs 3; } | lead a --mirror
 	sc-seal -q --force --archive archive a/t
 	lead a --keep-store 0s </dev/null
 	for name in lagging new; do
