@@ -122,6 +122,20 @@ all_give() { for reader in read_log catchup sub; do gives "$1" "$reader" "${@:2}
 	same local.out remote.out
 }
 
+@test "after a --since in the future, a filter in the URL hides no outage" {
+	since=$((EPOCHSECONDS + 600))
+	second=$((since - EPOCH))
+	job=(--since "@$since" --until "@$((since + 25))" --outages -v)
+	start one sc-sub "$url/t?where=%7B%22a%22:1%7D" "${job[@]}"
+	start none sc-sub "$url/t?where=%7B%22b%22:1%7D" "${job[@]}"
+	for name in one none; do wait_for grep -q connected $name.err; done
+	record '"gap", 91, 92, 10' "'start', $((second + 1)), $((second + 2)), 11"
+	printf '[%s,%s000000,%s]\n' 10 $((since - 10)) '{}' 11 $((since + 10)) '{}' \
+		12 $((since + 20)) '{"a":1}' 13 $((since + 30)) '{"a":1,"b":1}' | sc-log append -q --mirror t
+	wait_for shows 'start@11 12' one.out
+	wait_for shows start@11 none.out
+}
+
 @test "a reader that was stopped during a revision gets it, but an idle job does not get it in every run" {
 	record '"start", 52, 95, 6, last_offset=6, revised_offset=10'
 	all_give '7 8 start@6 9' --from 7
@@ -159,6 +173,33 @@ all_give() { for reader in read_log catchup sub; do gives "$1" "$reader" "${@:2}
 		run -0 --separate-stderr "$reader" --from 1 --outages
 		[[ ${#lines[@]} == 9 && ${#stderr_lines[@]} == 1 && $stderr == *'no record of outages'* ]]
 	done
+}
+
+@test "an unreadable record stops only a reader with --outages, before its cursor moves" {
+	mkdir A
+	sc-seal t --force --archive A
+	for record in t/outages.jsonl A/t/outages.jsonl; do
+		[[ $record == t/* ]] || sc-log trim t --before 10
+		serve server t
+		mv $record saved
+		ln -s outages.jsonl $record
+		run -0 --separate-stderr sub --catch-up --from 1 --contiguous
+		[[ ${#lines[@]} == 9 && $stderr == *'cannot read'*outages.jsonl* ]]
+		echo 0 >c
+		run -74 sub --catch-up --cursor c --outages
+		[[ $record == A/* || $(sc-log info t 2>&1) == *'symbolic links'* ]]
+		mv saved $record
+		gives "$ALL" sub --catch-up --cursor c
+	done
+}
+
+@test "a server that cannot read the record is left for one that can" {
+	good=$url
+	mkdir other
+	cp -r t other
+	ln -sf outages.jsonl other/t/outages.jsonl
+	serve second other/t
+	gives "$ALL" sub "$good/t" --from 1
 }
 
 @test "options that would hide an outage's place are refused" {
