@@ -94,8 +94,9 @@ def ten_minutes_begin_with_the_first_refusal_of_a_series(folder):
 
 @lab.test
 def a_lasting_refusal_or_a_first_one_keeps_its_status(folder):
-    for responses, expected in ((["row", 404], (66, 8)), (["cut", 403], (77, 8)), (["cut", 404], (66, 2)),
-                                ([404], (66, 1)), ([403], (77, 1)), ([451], (69, 1))):
+    # Until the feed has been open, a 404 is followed by one request with another Accept header.
+    for responses, expected in ((["row", 404], (66, 8)), (["cut", 403], (77, 8)), (["cut", 404], (66, 3)),
+                                ([404], (66, 2)), ([403], (77, 1)), ([451], (69, 1))):
         result = capture_through(folder, responses)
         check(result == expected, responses, "gave", result)
     check(capture_through(folder, ["cut", 403], "--for", "500ms")[0] == 77, "--for hides the refusal")
