@@ -154,3 +154,28 @@ check_hosts() {
 	[[ $(header Sec-WebSocket-Protocol) == wsmsg ]]
 	handshake 401 /e "${offer}wrong"
 }
+
+# events PATH [CURL OPTION...]: read server-sent events into events.out, up to the row 3.
+events() {
+	stop events
+	start events curl -sN "${@:2}" "http://127.0.0.1:$port$1"
+	wait_for grep -q '^data:.*3]' events.out
+}
+
+@test "lastEventId in the query resumes server-sent events, unless the header is given" {
+	serve server t
+	events '/t?offset=1&lastEventId=2'
+	run -1 has events.out '[2,2]'
+	events '/t?lastEventId=2' -H 'Last-Event-ID: 1'
+	has events.out '[2,2]'
+	request 400 '/t?lastEventId=x'
+	handshake 101 '/t?lastEventId=2'
+	start reply bash -c "exec cat <&$socket"
+	wait_for has reply.out 'unknown query parameters: lastEventId'
+	stop server KILL
+
+	ready server sc-streams d -l :0 --log t=t
+	request 400 '/v1/stream/t?offset=-1&live=sse&lastEventId=x'
+	request 200 '/v1/stream/t?offset=-1&lastEventId=x'
+	events '/v1/stream/t?offset=-1&live=sse&lastEventId=x' -H 'Last-Event-ID: -1'
+}

@@ -44,6 +44,29 @@ browser=(node "$SC_TESTS/interop/browser-access.js")
 	[[ $ended -eq 0 && $(tail -n 1 page.out) == '[4,4]' ]]
 }
 
+# polyfill_across_restart PATH EVENT_TYPE SERVER...: the data of the events is in page.out.
+polyfill_across_restart() {
+	echo 'a/b+c=' >tokens
+	ready server "${@:3}" --token-file tokens -l :0
+	start page "${browser[@]}" polyfill "http://127.0.0.1:$port$1" "$2"
+	wait_for has page.out 3
+	stop server
+	seq 4 5 | sc-log append -q t
+	ready server "${@:3}" --token-file tokens -l ":$port"
+	await page
+	[[ $ended -eq 0 ]]
+}
+
+@test "event-source-polyfill resumes across a restart of sc-serve" {
+	polyfill_across_restart '/t?offset=1' message sc-serve t
+	prints page.out sc-log read t
+}
+
+@test "event-source-polyfill resumes across a restart of sc-streams" {
+	polyfill_across_restart '/v1/stream/t?offset=-1&live=sse' data sc-streams d --log t=t
+	[[ $(jq -cs add page.out) == '[1,2,3,4,5]' ]]
+}
+
 @test "the example dashboard shows that it has caught up" {
 	echo 'a/b+c=' >tokens
 	hold server

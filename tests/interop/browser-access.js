@@ -23,6 +23,17 @@ const firstEvent = (url) => new Promise((resolve, reject) => {
 	source.onerror = () => source.readyState === EventSource.CLOSED && reject(new Error('the event source was closed'));
 });
 
+// In the page: logs the data of each event of that type, until one ends with the row 5.
+const followWithPolyfill = ([url, type, token]) => new Promise((resolve) => {
+	const source = new EventSourcePolyfill(url, { headers: { Authorization: `Bearer ${token}` } });
+	source.addEventListener(type, (event) => {
+		console.info(event.data);
+		if (JSON.parse(event.data).at(-1) === 5) {
+			resolve();
+		}
+	});
+});
+
 const scenarios = {
 	async tokens(page, home, serve, broker) {
 		const offer = `sc.bearer.${encodeURIComponent(TOKEN)}`;
@@ -50,6 +61,12 @@ const scenarios = {
 	async reconnect(page, home, serve) {
 		page.on('console', (message) => message.type() === 'info' && console.log(message.text()));
 		console.log(await page.evaluate(firstEvent, `http://${serve}/t`));
+	},
+
+	async polyfill(page, home, url, type) {
+		page.on('console', (message) => message.type() === 'info' && console.log(message.text()));
+		await page.addScriptTag({ path: require.resolve('event-source-polyfill') });
+		await page.evaluate(followWithPolyfill, [url, type, TOKEN]);
 	},
 
 	async dashboard(page, home, serve) {

@@ -150,10 +150,11 @@ struct route {
 	struct sc_err err;
 };
 
-static void parse_route(const struct sc_app *app, struct sc_span text, struct route *r)
+static void parse_route(const struct sc_app *app, struct sc_span text, bool events, struct route *r)
 {
 	struct sc_target_rules rules = { .wire = app->o->stream.wire ? app->o->stream.wire : 1,
-					 .publish = app->o->stream.publish };
+					 .publish = app->o->stream.publish,
+					 .events = events };
 
 	r->text = text;
 	r->rc = sc_target_parse(text, &rules, &r->target, &r->refusal, &r->err);
@@ -374,7 +375,7 @@ static void on_upgrade(void *arg, struct sc_conn *conn, const struct sc_request 
 
 	if (!sc_permit_request(app, request, &grant, reply))
 		return;
-	parse_route(app, request->target, &r);
+	parse_route(app, request->target, false, &r);
 	if (may_connect(request, &grant, &r, reply) && !is_redirected(app, &r, reply))
 		v = visit_new(app, conn, request, &grant, &r.target, reply);
 	sc_grant_done(&grant);
@@ -524,7 +525,7 @@ static void end_wait(struct sc_visit *v)
 
 	sc_bytes_init(&v->out, text.max);
 	detach(v);
-	parse_route(v->app, sc_bytes_span(&text), &r);
+	parse_route(v->app, sc_bytes_span(&text), v->deferred, &r);
 	r.target.has_offset = true;
 	r.target.offset = v->wait.offset; /* perhaps from Last-Event-ID */
 	if (v->wait.stale)
@@ -605,14 +606,17 @@ static void on_closed(void *arg, struct sc_conn *conn, int code, struct sc_span 
 }
 
 /* A browser that reconnects names the last event it has: that counts more than the offset of its
- * first request. False: the id is not an offset. */
+ * first request. Libraries that replace EventSource put it in the query.
+ * False: the id is not an offset. */
 static bool take_last_id(const struct sc_request *request, struct sc_target *target)
 {
+	struct sc_span id = request->last_event_id.len ? request->last_event_id
+						       : target->last_event_id;
 	uint64_t last;
 
-	if (request->last_event_id.len == 0)
+	if (id.len == 0)
 		return true;
-	if (!sc_u64_parse(request->last_event_id, &last) || last == UINT64_MAX)
+	if (!sc_u64_parse(id, &last) || last == UINT64_MAX)
 		return false;
 	target->has_offset = true;
 	target->offset = last + 1;
@@ -626,7 +630,7 @@ static void serve_events(struct sc_app *app, struct sc_conn *conn, const struct 
 	struct sc_visit *v = NULL;
 	struct route r;
 
-	parse_route(app, request->target, &r);
+	parse_route(app, request->target, true, &r);
 	if (!sc_permit_stream(grant, SC_MAY_READ, r.target.name, reply)) {
 		sc_target_done(&r.target);
 		return;

@@ -216,6 +216,8 @@ static void item(struct sc_target *t, struct query *q, const struct sc_target_ru
 	} else if (sc_span_is(key, "wire")) {
 		q->has_wire = true;
 		q->wire = value;
+	} else if (sc_span_is(key, "lastEventId") && rules->events) {
+		t->last_event_id = value;
 	} else if (sc_span_is(key, "sc_times")) {
 		t->times = true;
 	} else if (sc_span_is(key, SC_PROGRESS_KEY)) {

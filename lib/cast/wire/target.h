@@ -21,6 +21,7 @@
 struct sc_target_rules {
 	int wire;            /* the default protocol; the protocol in use decides the known keys */
 	bool publish;        /* publishers are welcome */
+	bool events;         /* the request is for server-sent events */
 };
 
 struct sc_target {
@@ -33,6 +34,7 @@ struct sc_target {
 	struct sc_span producer;  /* UTF-8, 1 to 255 bytes */
 	uint64_t epoch;
 	struct sc_span publisher; /* id of an exactly-once publisher, or empty */
+	struct sc_span last_event_id; /* lastEventId, unchecked, or empty */
 	bool times;          /* sc_times */
 	bool progress;       /* sc_progress */
 	bool lookup;         /* sc_tail if `tail` is not 0, else sc_since */

@@ -80,6 +80,8 @@ static bool resume_events(struct sc_ds_conn *conn)
 	enum sc_ds_offset_kind kind;
 	uint64_t position;
 
+	if (!conn->last_event_id.len) /* libraries that replace EventSource use the query */
+		conn->last_event_id = conn->call.request.query.last_event_id;
 	if (!conn->last_event_id.len)
 		return true;
 	if (!sc_ds_offset_parse(conn->last_event_id, &kind, &position)) {

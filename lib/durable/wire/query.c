@@ -34,6 +34,8 @@ int sc_ds_query_parse(struct sc_span raw, struct sc_bytes *scratch, struct sc_ds
 			query.live = value;
 		} else if (sc_span_is(name, "cursor") && !query.cursor.data) {
 			query.cursor = value;
+		} else if (sc_span_is(name, "lastEventId") && !query.last_event_id.data) {
+			query.last_event_id = value;
 		}
 	}
 	*ret_query = query;
