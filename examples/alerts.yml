@@ -22,6 +22,22 @@ groups:
           summary: "The server {{ $labels.instance }} cannot be scraped"
           description: While it is down, no other rule covers its streams.
 
+      - alert: ScTokenFileUnusable
+        expr: sc_token_file_unusable == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The server {{ $labels.instance }} cannot reload its token file"
+          description: Removed tokens still work, and a restart would fail. Correct the file; the server's log has the reason.
+
+      - alert: ScCertificateUnusable
+        expr: sc_certificate_unusable == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The certificate of {{ $labels.instance }} cannot be reloaded, or is not valid now"
+          description: The server's log has the reason. Correct the files, and send SIGHUP.
+
       - alert: ScLogUnavailable
         expr: sc_logs_unavailable > 0 or sc_stream_unreadable == 1
         for: 1m

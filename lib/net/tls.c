@@ -306,6 +306,15 @@ void sc_tls_context_free(struct sc_tls_context *c)
 	free(c);
 }
 
+const char *sc_tls_context_date_problem(const struct sc_tls_context *c)
+{
+	const X509 *cert = SSL_CTX_get0_certificate(c->ssl);
+
+	if (X509_cmp_current_time(X509_get0_notAfter(cert)) < 0)
+		return "has expired";
+	return X509_cmp_current_time(X509_get0_notBefore(cert)) > 0 ? "is not valid yet" : NULL;
+}
+
 struct ssl_ctx_st *sc_tls_context_ssl(const struct sc_tls_context *c)
 {
 	return c->ssl;

@@ -36,6 +36,8 @@ int sc_tls_context_new(const struct sc_tls_files *files, struct sc_tls_context *
 int sc_tls_server_context_new(const struct sc_tls_files *files, struct sc_tls_context **ret_context,
 			      struct sc_err *err);
 void sc_tls_context_free(struct sc_tls_context *context);
+/* Why clients would refuse a server's certificate at this time: "has expired", or NULL. */
+const char *sc_tls_context_date_problem(const struct sc_tls_context *context);
 
 /* NAME: a host name or an address, checked and (a name) sent. LOWER: the connection below, or NULL
  * for the socket. */

@@ -105,7 +105,6 @@ struct sc_app {
 	struct sc_wake *fed;
 	struct sc_timer *tick;
 	unsigned ticks;
-	uint64_t checked_reloads; /* service.token_reloads when the visits were last checked */
 	struct sc_survey survey;
 	struct sc_stdin input;
 	LIST_HEAD(, sc_visit) subscribers; /* WebSockets and server-sent events */

@@ -74,32 +74,38 @@ struct sc_close sc_permit_no_such_stream(const struct sc_visit *v)
 	return close;
 }
 
-/* A client that tries again learns the reason from a 401 or 403, or resumes with a new token. */
-static void check_again(struct sc_visit *v)
+/* A client that tries again learns the reason from a 401 or 403, or resumes with a new token.
+ * True if it stays connected although its token has lost the permission. */
+static bool check_again(struct sc_visit *v)
 {
 	unsigned need = v->kind == SC_VISIT_PUBLISHER ? SC_MAY_PUBLISH : SC_MAY_READ;
 	struct sc_grant now = { 0 };
+	bool outlives_token = false;
 
-	if (current_grant(v, &now) < 0)
+	if (current_grant(v, &now) < 0) {
 		sc_visit_dismiss(v, SC_CLOSE_FAILED, SC_APP_FAILED);
-	else if (sc_grant_withdrawn(&now, v->limited, need, sc_span_str(v->host->name)))
+	} else if (sc_grant_withdrawn(&now, v->limited, need, sc_span_str(v->host->name))) {
 		sc_visit_dismiss(v, SC_CLOSE_TRY_AGAIN, SC_GRANT_WITHDRAWN);
-	else
+	} else {
 		v->limited = sc_grant_is_limited(&now);
+		outlives_token = !(now.somewhere & need);
+	}
 	sc_grant_done(&now);
+	return outlives_token;
 }
 
 void sc_permit_tick(struct sc_app *app)
 {
-	sc_service_reload_tokens(&app->service);
-	if (app->checked_reloads == app->service.token_reloads)
+	size_t removed = 0;
+
+	if (!sc_service_tick(&app->service))
 		return;
-	app->checked_reloads = app->service.token_reloads;
 	for (size_t i = 0; i < app->host_count; i++) {
 		for (struct sc_visit *v = LIST_FIRST(&app->hosts[i]->visits), *next; v; v = next) {
 			next = LIST_NEXT(v, host_link);
 			if (v->kind != SC_VISIT_REFUSED)
-				check_again(v);
+				removed += check_again(v);
 		}
 	}
+	sc_service_warn_of_removed(&app->service, removed);
 }

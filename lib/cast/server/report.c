@@ -234,6 +234,7 @@ int sc_report_metrics(void *arg, struct sc_bytes *out)
 	sc_server_stats(app->service.server, &s);
 	sc_metrics_family(&m, "build_info", "The program's version.");
 	sc_metrics_sample_by(&m, "version", sc_version(), 1);
+	sc_service_put_metrics(&app->service, &m);
 	sc_metrics_family(&m, "uptime_seconds", "Seconds since the start.");
 	sc_metrics_sample_seconds(&m, sc_wall_us() - app->started_us);
 	sc_metrics_family(&m, "clock_timestamp_seconds", "The server's wall clock.");

@@ -219,7 +219,7 @@ static int tell_ready(struct sc_ds_http *http, struct sc_err *err)
 
 /* Running. */
 
-static void refresh_tokens(struct sc_ds_http *http)
+static void refresh_tokens(struct sc_ds_http *http, bool forced)
 {
 	struct sc_err err;
 	int rc;
@@ -227,12 +227,24 @@ static void refresh_tokens(struct sc_ds_http *http)
 	if (!http->tokens)
 		return;
 	pthread_rwlock_wrlock(&http->tokens_lock);
-	rc = sc_tokens_refresh(http->tokens, &err);
+	rc = sc_tokens_refresh(http->tokens, forced, &err);
 	if (rc == 1)
 		http->token_reloads++;
 	pthread_rwlock_unlock(&http->tokens_lock);
-	if (rc < 0)
-		sc_ds_http_warn(http, &err, "; keeping the old tokens");
+	http->tokens_unusable = sc_tokens_unusable(http->tokens);
+	sc_tokens_report(http->tokens, rc, &err, http->o.say);
+}
+
+static void refresh_tls(struct sc_ds_http *http, bool forced)
+{
+	const bool reloaded = sc_http_server_refresh_tls(http->server, forced, http->o.say);
+	struct sc_err err;
+
+	if (!http->o.node || !(forced || reloaded))
+		return;
+	http->peer_tls_unusable = sc_ds_http_load_peer_tls(http, &err) < 0;
+	if (http->peer_tls_unusable)
+		sc_ds_http_warn(http, &err, "; keeping the old certificates for forwarding");
 }
 
 static void on_tick(void *arg)
@@ -241,7 +253,8 @@ static void on_tick(void *arg)
 	struct sc_err warning;
 
 	sc_timer_start(http->tick, sc_ds_logs_turn(&http->logs, TICK_MS));
-	refresh_tokens(http);
+	refresh_tokens(http, false);
+	refresh_tls(http, false);
 	if (!http->warned_of_polling && sc_ds_logs_polling(&http->logs, &warning)) {
 		http->warned_of_polling = true;
 		sc_ds_http_warn(http, &warning, "");
@@ -257,14 +270,10 @@ static void on_log_change(void *arg, int events)
 static void on_reload(void *arg, int signo)
 {
 	struct sc_ds_http *http = arg;
-	struct sc_err err;
 
 	(void)signo;
-	refresh_tokens(http);
-	if (sc_http_server_reload_tls(http->server, &err) < 0)
-		sc_ds_http_warn(http, &err, "; keeping the old certificate");
-	if (http->o.node && sc_ds_http_load_peer_tls(http, &err) < 0)
-		sc_ds_http_warn(http, &err, "; keeping the old certificates for forwarding");
+	refresh_tokens(http, true);
+	refresh_tls(http, true);
 }
 
 static void stop_loop(void *loop)

@@ -252,6 +252,9 @@ void sc_ds_page_metrics(struct sc_ds_conn *conn)
 	answer->cache = SC_DS_CACHE_NO_STORE;
 	sc_metrics_family(&m, "build_info", "The program's version.");
 	sc_metrics_sample_by(&m, "version", sc_version(), 1);
+	sc_metrics_put_credentials(&m, http->tokens_unusable,
+				   http->peer_tls_unusable ||
+					   sc_http_server_tls_unusable(http->server));
 	m.prefix = "sc_streams_";
 	put_health(&health.verdict, &m);
 	sc_metrics_family(&m, "info", "The program's version.");

@@ -85,18 +85,32 @@ void sc_ds_conn_check_admin_path(struct sc_ds_conn *conn)
 	(void)require(conn, allows(conn, SC_DS_MAY_ADMIN, path), SC_GRANT_REFUSED);
 }
 
+/* Each thread notices a reload at its connection's next read, so the log counts the repeats. */
+static void warn_if_removed(const struct sc_ds_conn *conn)
+{
+	const struct sc_ds_http *http = conn->worker->http;
+	const bool stays_open = conn->phase == SC_DS_AT_EVENTS;
+
+	if (http->o.say && stays_open && !allows(conn, SC_DS_MAY_READ, conn->call.request.path))
+		http->o.say(SC_WARNING, NULL,
+			    "an open connection uses a removed token or permission; restart the "
+			    "server to end it");
+}
+
 bool sc_ds_conn_may_still_read(struct sc_ds_conn *conn)
 {
 	bool was_limited = sc_grant_is_limited(&conn->grant);
 
 	if (conn->token_reloads == conn->worker->http->token_reloads)
 		return true;
-	if (load_grant(conn) < 0)
+	if (load_grant(conn) < 0) {
 		sc_ds_answer_busy(&conn->call.answer, "out of memory");
-	else if (sc_grant_withdrawn(&conn->grant, was_limited, SC_DS_MAY_READ,
-				    name_of(conn, conn->call.request.path)))
+	} else if (sc_grant_withdrawn(&conn->grant, was_limited, SC_DS_MAY_READ,
+				      name_of(conn, conn->call.request.path))) {
 		sc_ds_answer_error(&conn->call.answer, 403, SC_GRANT_WITHDRAWN);
-	else
+	} else {
+		warn_if_removed(conn);
 		return true;
+	}
 	return false;
 }

@@ -41,6 +41,7 @@ static void on_tick(void *arg)
 
 	sc_daemon_now(d);
 	sc_broker_tick(d->broker);
+	sc_daemon_check_tokens(d);
 	(void)sc_daemon_examine(d);
 	sc_daemon_look(d);
 	sc_timer_start(d->tick, tick_ms(d));

@@ -45,6 +45,21 @@ void sc_daemon_authorise(void *arg, const struct sc_request *request, struct sc_
 				: "WWW-Authenticate: Bearer\r\n";
 }
 
+void sc_daemon_check_tokens(struct sc_daemon *d)
+{
+	size_t removed = 0;
+
+	if (!sc_service_tick(&d->service))
+		return;
+	for (struct sc_daemon_guest *g = LIST_FIRST(&d->guests); g; g = LIST_NEXT(g, link)) {
+		unsigned may_now = sc_service_allow(&d->service, sc_span_str(g->authorization));
+
+		if (g->may & ~may_now)
+			removed++;
+	}
+	sc_service_warn_of_removed(&d->service, removed);
+}
+
 /* What is behind the root: false when the path is not below it. */
 static bool below(struct sc_span path, const char *root, struct sc_span *ret_rest)
 {

@@ -247,6 +247,34 @@ static void refuse_full(struct sc_daemon *d, struct sc_reply *reply)
 				  : SC_SPAN("there are as many endpoints as there may be\n");
 }
 
+static void guest_free(struct sc_daemon_guest *g)
+{
+	LIST_REMOVE(g, link);
+	sc_timer_free(g->silence);
+	free(g->authorization);
+	free(g);
+}
+
+static struct sc_daemon_guest *guest_new(struct sc_daemon *d, const struct sc_request *request)
+{
+	const bool has_token = sc_service_needs_token(&d->service);
+	struct sc_daemon_guest *g = sc_calloc(1, sizeof(*g));
+
+	if (!g)
+		return NULL;
+	LIST_INSERT_HEAD(&d->guests, g, link);
+	if (has_token) {
+		g->authorization = sc_span_dup(request->authorization);
+		g->may = sc_service_allow(&d->service, request->authorization);
+	}
+	if ((has_token && !g->authorization) ||
+	    sc_timer_new(d->service.loop, on_silence, g, &g->silence, NULL) < 0) {
+		guest_free(g);
+		return NULL;
+	}
+	return g;
+}
+
 static void on_upgrade(void *arg, struct sc_conn *conn, const struct sc_request *request,
 		       struct sc_reply *reply)
 {
@@ -266,9 +294,8 @@ static void on_upgrade(void *arg, struct sc_conn *conn, const struct sc_request 
 		refuse_full(d, reply);
 		return;
 	}
-	g = sc_calloc(1, sizeof(*g));
-	if (!g || sc_timer_new(d->service.loop, on_silence, g, &g->silence, NULL) < 0) {
-		free(g);
+	g = guest_new(d, request);
+	if (!g) {
 		reply->status = 503;
 		return;
 	}
@@ -338,9 +365,8 @@ static void on_closed(void *arg, struct sc_conn *conn, int code, struct sc_span 
 	}
 	sc_parcel_unref(g->large);
 	sc_bytes_done(&g->after);
-	sc_timer_free(g->silence);
 	sc_conn_set_user(conn, NULL);
-	free(g);
+	guest_free(g);
 	sc_daemon_look(d);
 }
 

@@ -12,6 +12,8 @@
 #ifndef SC_MSG_SERVER_DAEMON_INTERNAL_H
 #define SC_MSG_SERVER_DAEMON_INTERNAL_H
 
+#include <sys/queue.h>
+
 #include "base/clock.h"
 #include "health/verdict.h"
 #include "msg/server/daemon.h"
@@ -38,6 +40,7 @@ struct sc_daemon {
 	const struct sc_daemon_options *o;
 	struct sc_service service;
 	struct sc_broker *broker;
+	LIST_HEAD(, sc_daemon_guest) guests;
 	const char *state;            /* the file, NULL: nothing is kept */
 	int state_lock;
 	struct sc_timer *tick, *work, *end, *stats;
@@ -54,6 +57,9 @@ struct sc_daemon {
 struct sc_daemon_guest {
 	struct sc_daemon *daemon;
 	struct sc_conn *conn;
+	LIST_ENTRY(sc_daemon_guest) link;
+	char *authorization;          /* of its request; NULL if the broker has no tokens */
+	unsigned may;                 /* what that allowed at the time */
 	struct sc_broker_node *node;  /* from open to closed */
 	struct sc_ulid uid;
 	unsigned traits;              /* of enum sc_broker_trait */
@@ -79,6 +85,7 @@ static inline void sc_daemon_now(struct sc_daemon *d)
 int sc_daemon_service_open(struct sc_daemon *d, struct sc_err *err); /* with all its tokens */
 bool sc_daemon_is_admin(struct sc_daemon *d, const struct sc_request *request); /* once authorised */
 void sc_daemon_authorise(void *arg, const struct sc_request *request, struct sc_reply *reply);
+void sc_daemon_check_tokens(struct sc_daemon *d); /* at every tick */
 /* The endpoint that a target names; false: none. */
 bool sc_daemon_endpoint(const struct sc_daemon *d, struct sc_span target, char ret_name[SC_MSG_NAME_MAX],
 			unsigned char *ret_len);

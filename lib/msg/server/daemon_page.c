@@ -109,6 +109,7 @@ static int put_metrics(void *daemon, struct sc_bytes *out)
 
 	sc_metrics_family(&m, "build_info", "The program's version.");
 	sc_metrics_sample_by(&m, "version", sc_version(), 1);
+	sc_service_put_metrics(&d->service, &m);
 	m.prefix = "sc_broker_";
 	sc_metrics_put(&m, "health", SC_VERDICT_HELP, (uint64_t)sc_verdict_status(&verdict));
 	sc_metrics_family(&m, "finding", "1 for each problem that the broker has now.");

@@ -45,6 +45,8 @@ void sc_metrics_sample_by(struct sc_metrics *m, const char *label, const char *t
 void sc_metrics_sample_seconds(struct sc_metrics *m, int64_t us); /* to the millisecond */
 /* A family with a single sample. */
 void sc_metrics_put(struct sc_metrics *m, const char *name, const char *help, uint64_t value);
+/* The state of a server's token files and certificate, under the same names in every server. */
+void sc_metrics_put_credentials(struct sc_metrics *m, bool tokens_unusable, bool tls_unusable);
 
 void sc_metrics_histogram_family(struct sc_metrics *m, const char *name, const char *help);
 /* Durations, written in seconds. BUCKETS holds BOUND_COUNT + 1 counts and is not cumulative. */

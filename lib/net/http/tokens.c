@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 
 #include "base/base64.h"
+#include "base/clock.h"
 #include "base/file.h"
 #include "net/http/http.h"
 #include "net/url.h"
@@ -14,6 +15,7 @@
 #define FILE_MAX (1u << 20)
 #define TOKENS_MAX 10000u
 #define CREDENTIALS_MAX 8192u
+#define REREAD_US 1000000
 #define PROTOCOL_PREFIX "sc.bearer."
 
 struct token {
@@ -29,6 +31,8 @@ struct sc_tokens {
 	struct token *list;
 	size_t count;
 	struct stat seen;
+	int64_t reread_us; /* monotonic: when to read the file even if it looks unchanged */
+	bool unusable;     /* the last read failed, so the tokens are older than the file */
 };
 
 /* The words, as a sentence says them: "read, publish" LAST "all". */
@@ -181,6 +185,7 @@ static int load(struct sc_tokens *t, struct sc_err *err)
 
 	if (stat(t->path, &t->seen) < 0)
 		memset(&t->seen, 0, sizeof(t->seen));
+	t->reread_us = sc_mono_us() + REREAD_US;
 	rc = sc_textfile_read(&t->file, t->path, "token file", FILE_MAX, err);
 	return rc < 0 ? rc : parse(t, err);
 }
@@ -248,9 +253,47 @@ void sc_tokens_close(struct sc_tokens *t)
 	free(t);
 }
 
-int sc_tokens_refresh(struct sc_tokens *t, struct sc_err *err)
+static bool same_inode(const struct stat *a, const struct stat *b)
+{
+	return a->st_dev == b->st_dev && a->st_ino == b->st_ino;
+}
+
+/* Unlike mtime, ctime also shows a new owner or mode, and cp -p cannot preserve it. */
+static bool same_version(const struct stat *a, const struct stat *b)
+{
+	return same_inode(a, b) && a->st_size == b->st_size &&
+	       a->st_ctim.tv_sec == b->st_ctim.tv_sec && a->st_ctim.tv_nsec == b->st_ctim.tv_nsec;
+}
+
+/* A pipe or a terminal: a second read would find nothing, or block the server. */
+static bool is_consumed(const struct sc_tokens *t, const struct stat *now)
+{
+	return same_inode(now, &t->seen) && (S_ISFIFO(now->st_mode) || S_ISCHR(now->st_mode));
+}
+
+/* Returns 1 if the tokens differ or the file has become usable, otherwise 0 or the error. */
+static int reload(struct sc_tokens *t, struct sc_err *err)
 {
 	struct sc_tokens fresh = { .path = t->path, .words = t->words };
+	int rc = load(&fresh, err);
+
+	if (rc < 0) {
+		t->seen = fresh.seen;
+		t->reread_us = fresh.reread_us;
+		t->unusable = true;
+		forget(&fresh);
+		return rc;
+	}
+	rc = t->unusable ||
+	     !sc_span_equal(sc_bytes_span(&fresh.file.text), sc_bytes_span(&t->file.text));
+	forget(t);
+	*t = fresh;
+	return rc;
+}
+
+int sc_tokens_refresh(struct sc_tokens *t, bool forced, struct sc_err *err)
+{
+	const bool was_reported = t->unusable;
 	struct stat now;
 	int rc;
 
@@ -258,19 +301,39 @@ int sc_tokens_refresh(struct sc_tokens *t, struct sc_err *err)
 		return 0;
 	if (stat(t->path, &now) < 0)
 		memset(&now, 0, sizeof(now)); /* as in load, so a missing file is reported once */
-	if (now.st_ino == t->seen.st_ino && now.st_size == t->seen.st_size &&
-	    now.st_mtim.tv_sec == t->seen.st_mtim.tv_sec &&
-	    now.st_mtim.tv_nsec == t->seen.st_mtim.tv_nsec)
+	if (is_consumed(t, &now))
 		return 0;
-	rc = load(&fresh, err);
-	if (rc < 0) {
-		t->seen = fresh.seen; /* so that it is told once, not at each request */
-		forget(&fresh);
-		return rc;
+	if (forced || !same_version(&now, &t->seen)) {
+		rc = reload(t, err);
+		return rc < 0 ? rc : 1;
 	}
-	forget(t);
-	*t = fresh;
-	return 1;
+	if (sc_mono_us() < t->reread_us)
+		return 0;
+	/* A failure may have passed, and two writes in quick succession can get the same ctime. */
+	rc = reload(t, err);
+	if (rc == 0)
+		t->reread_us = INT64_MAX;
+	return rc < 0 && was_reported ? 0 : rc;
+}
+
+void sc_tokens_report(const struct sc_tokens *t, int rc, const struct sc_err *err,
+		      void (*say)(enum sc_level level, const char *fields, const char *format, ...))
+{
+	char line[1200];
+
+	if (!say || rc == 0)
+		return;
+	if (rc > 0) {
+		say(SC_NOTICE, NULL, "reloaded the token file '%s'", t->path);
+		return;
+	}
+	sc_err_line(err, line, sizeof(line));
+	say(SC_WARNING, NULL, "%s; keeping the old tokens", line);
+}
+
+bool sc_tokens_unusable(const struct sc_tokens *t)
+{
+	return t && t->unusable;
 }
 
 /* As long for every token of a length, wherever they differ. */

@@ -10,7 +10,7 @@
  *
  * One token a line, with one of the program's words in front; without a word it is what the last
  * of them says. '#' starts a comment line. The file is read again when it has changed; a file that
- * cannot be used then leaves the tokens as they were.
+ * cannot be used then leaves the tokens as they were, and is retried every second.
  *
  * "prefix PREFIX WORD TOKEN" limits the permission to some streams. The limit comes first so that a
  * line which has lost a word, or which an older server reads, is an error and never a wider grant.
@@ -22,6 +22,7 @@
 
 #include "base/bytes.h"
 #include "base/err.h"
+#include "cli/say.h"
 #include "net/http/grant.h"
 
 #define SC_TOKEN_BY_PREFIX 0x8000u /* in a word's `may`: a line can limit it to a prefix */
@@ -41,8 +42,13 @@ int sc_tokens_open(const char *path, const struct sc_token_word *words, struct s
 int sc_tokens_one(const char *name, const char *token, unsigned may, struct sc_tokens **ret_tokens,
 		  struct sc_err *err);
 void sc_tokens_close(struct sc_tokens *tokens);
-/* 1 read again, 0 unchanged (or in no file), or why it cannot be used. */
-int sc_tokens_refresh(struct sc_tokens *tokens, struct sc_err *err);
+/* 1 read again, 0 unchanged (or in no file), or why it cannot be used: once for each version of the
+ * file. FORCED treats the file as changed. */
+int sc_tokens_refresh(struct sc_tokens *tokens, bool forced, struct sc_err *err);
+/* Logs RC and ERR of a refresh, unless SAY is NULL. */
+void sc_tokens_report(const struct sc_tokens *tokens, int rc, const struct sc_err *err,
+		      void (*say)(enum sc_level level, const char *fields, const char *format, ...));
+bool sc_tokens_unusable(const struct sc_tokens *tokens); /* the last read failed; accepts NULL */
 /* What the value of an Authorization header allows everywhere, as bits; 0: nothing. Takes as long for
  * a wrong token as for a right one. */
 unsigned sc_tokens_allow(const struct sc_tokens *tokens, struct sc_span authorization);

@@ -196,9 +196,16 @@ void sc_server_shutdown(struct sc_server *s, int code, const char *reason, int64
 	}
 }
 
-int sc_server_reload_tls(struct sc_server *s, struct sc_err *err)
+bool sc_server_refresh_tls(struct sc_server *s, bool forced,
+			   void (*say)(enum sc_level level, const char *fields, const char *format,
+				       ...))
 {
-	return sc_http_server_reload_tls(s->http, err);
+	return sc_http_server_refresh_tls(s->http, forced, say);
+}
+
+bool sc_server_tls_unusable(const struct sc_server *s)
+{
+	return sc_http_server_tls_unusable(s->http);
 }
 
 const char *sc_server_address(const struct sc_server *s, size_t index)

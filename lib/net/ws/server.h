@@ -123,8 +123,10 @@ void sc_server_free(struct sc_server *server);
 /* No new connections; Close with code to all; after grace_ms the rest is cut; then done, once. */
 void sc_server_shutdown(struct sc_server *server, int code, const char *reason, int64_t grace_ms,
 			void (*done)(void *arg), void *arg);
-/* Read certificate, key and CA again, for connections to come; on failure the old ones stay. */
-int sc_server_reload_tls(struct sc_server *server, struct sc_err *err);
+/* As their namesakes in net/http/server/server.h. */
+bool sc_server_refresh_tls(struct sc_server *server, bool forced,
+			   void (*say)(enum sc_level level, const char *fields, const char *format, ...));
+bool sc_server_tls_unusable(const struct sc_server *server);
 
 /* The addresses it really listens on, "127.0.0.1:40213", "unix:/run/sc.sock"; NULL after the
  * last. */

@@ -31,17 +31,57 @@ void sc_service_say_err(const struct sc_service *service, enum sc_level level,
 	sc_service_say(service, level, consequence ? "%s; %s" : "%s", line, consequence);
 }
 
-void sc_service_reload_tokens(struct sc_service *service)
+static void refresh_tokens(struct sc_service *service, bool forced)
 {
 	struct sc_err err;
 
 	for (size_t i = 0; i < SC_SERVICE_TOKEN_SOURCES; i++) {
-		int rc = service->tokens[i] ? sc_tokens_refresh(service->tokens[i], &err) : 0;
+		struct sc_tokens *tokens = service->tokens[i];
+		int rc = tokens ? sc_tokens_refresh(tokens, forced, &err) : 0;
 
-		if (rc < 0)
-			sc_service_say_err(service, SC_WARNING, &err, "keeping the old tokens");
-		service->token_reloads += rc == 1;
+		sc_tokens_report(tokens, rc, &err, service->o->say);
+		service->tokens_reloaded |= rc == 1;
 	}
+}
+
+static void refresh(struct sc_service *service, bool forced)
+{
+	sc_server_refresh_tls(service->server, forced, service->o->say);
+	refresh_tokens(service, forced);
+}
+
+void sc_service_reload_tokens(struct sc_service *service)
+{
+	refresh_tokens(service, false);
+}
+
+bool sc_service_tick(struct sc_service *service)
+{
+	bool reloaded;
+
+	refresh(service, false);
+	reloaded = service->tokens_reloaded;
+	service->tokens_reloaded = false;
+	return reloaded;
+}
+
+void sc_service_warn_of_removed(const struct sc_service *service, size_t count)
+{
+	if (count)
+		sc_service_say(
+			service, SC_WARNING,
+			"%zu open %s a removed token or permission; restart the server to end %s",
+			count, count == 1 ? "connection uses" : "connections use",
+			count == 1 ? "it" : "them");
+}
+
+void sc_service_put_metrics(const struct sc_service *service, struct sc_metrics *m)
+{
+	bool unusable = false;
+
+	for (size_t i = 0; i < SC_SERVICE_TOKEN_SOURCES; i++)
+		unusable |= sc_tokens_unusable(service->tokens[i]);
+	sc_metrics_put_credentials(m, unusable, sc_server_tls_unusable(service->server));
 }
 
 bool sc_service_needs_token(const struct sc_service *service)
@@ -94,13 +134,9 @@ void sc_service_health(struct sc_service *service, const char *problem, struct s
 static void on_signal(void *arg, int signo)
 {
 	struct sc_service *service = arg;
-	struct sc_err err;
 
 	if (signo == SIGHUP) {
-		if (service->o->server.cert && sc_server_reload_tls(service->server, &err) < 0)
-			sc_service_say_err(service, SC_WARNING, &err,
-					   "keeping the old certificate");
-		sc_service_reload_tokens(service);
+		refresh(service, true);
 	} else if (service->signo) {
 		sc_loop_stop(service->loop);
 	} else {

@@ -7,6 +7,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/file.h"
 #include "cli/notify.h"
 #include "net/http/server/server_internal.h"
@@ -17,6 +18,8 @@ enum {
 	SPARE_FDS_MIN = 8,
 	SPARE_FDS_MAX = 128,
 };
+
+#define TLS_CHECK_US 1000000
 
 struct sc_http_listener {
 	struct sc_http_server *server;
@@ -243,7 +246,7 @@ static void notify_manager(void *arg)
 	sc_timer_start(s->notify_timer, sc_notify_interval_ms());
 }
 
-int sc_http_server_reload_tls(struct sc_http_server *s, struct sc_err *err)
+static int load_tls(struct sc_http_server *s, struct sc_err *err)
 {
 	struct sc_tls_context *old = s->tls;
 	int rc = s->options.tls.cert ? sc_tls_server_context_new(&s->options.tls, &s->tls, err) : 0;
@@ -251,6 +254,50 @@ int sc_http_server_reload_tls(struct sc_http_server *s, struct sc_err *err)
 	if (rc == 0)
 		sc_tls_context_free(old); /* open connections hold their own reference */
 	return rc;
+}
+
+static bool reload_tls(struct sc_http_server *s, bool forced,
+		       void (*say)(enum sc_level level, const char *fields, const char *format,
+				   ...))
+{
+	struct sc_err err;
+	char line[1200];
+	const bool loaded = load_tls(s, &err) == 0;
+
+	s->tls_reload_failed = !loaded;
+	if (say && loaded) {
+		say(SC_NOTICE, NULL, "reloaded the certificate '%s'", s->options.tls.cert);
+	} else if (say && forced) {
+		sc_err_line(&err, line, sizeof(line));
+		say(SC_WARNING, NULL, "%s; keeping the old certificate", line);
+	}
+	return loaded;
+}
+
+bool sc_http_server_refresh_tls(struct sc_http_server *s, bool forced,
+				void (*say)(enum sc_level level, const char *fields,
+					    const char *format, ...))
+{
+	const char *problem;
+	bool reloaded = false;
+
+	if (!s->tls || (!forced && sc_mono_us() < s->tls_check_us))
+		return false;
+	s->tls_check_us = sc_mono_us() + TLS_CHECK_US;
+	if (forced || s->tls_reload_failed)
+		reloaded = reload_tls(s, forced, say);
+	problem = sc_tls_context_date_problem(s->tls);
+	if (say && problem && (reloaded || !s->tls_out_of_date))
+		say(SC_WARNING, NULL,
+		    "the certificate '%s' %s; replace it and send SIGHUP, or correct the clock",
+		    s->options.tls.cert, problem);
+	s->tls_out_of_date = problem != NULL;
+	return reloaded;
+}
+
+bool sc_http_server_tls_unusable(const struct sc_http_server *s)
+{
+	return s->tls_reload_failed || s->tls_out_of_date;
 }
 
 int sc_http_server_new(struct sc_loop *loop, const struct sc_http_options *options,
@@ -265,7 +312,7 @@ int sc_http_server_new(struct sc_loop *loop, const struct sc_http_options *optio
 	s->options = *options;
 	s->fd_limit = options->spare_descriptors ? first_spare_fd() : INT_MAX;
 	sc_peers_init(&s->peers, options->per_address_max, options->ipv6_by_network);
-	rc = sc_http_server_reload_tls(s, err);
+	rc = load_tls(s, err);
 	if (rc == 0)
 		rc = sc_timer_new(loop, resume_accepting, s, &s->accept_timer, err);
 	if (rc == 0)

@@ -15,6 +15,7 @@
 #ifndef SC_NET_HTTP_SERVER_SERVER_H
 #define SC_NET_HTTP_SERVER_SERVER_H
 
+#include "cli/say.h"
 #include "net/http/server/conn.h"
 #include "net/listen.h"
 #include "net/tls.h"
@@ -87,8 +88,15 @@ void sc_http_server_drain(struct sc_http_server *server, int64_t grace_ms, void 
 			  void *arg);
 /* Aborts all connections and waits for the threads. Not from a hook. */
 void sc_http_server_free(struct sc_http_server *server);
-/* Reads the TLS files again, for new connections. On failure the old ones stay in use. */
-int sc_http_server_reload_tls(struct sc_http_server *server, struct sc_err *err);
+/*
+ * Call it regularly. Reads the TLS files again, for new connections, if FORCED or if the last attempt
+ * failed; until one succeeds the old ones stay in use. Also checks the certificate's dates. SAY, which
+ * may be NULL, gets each change. True if the files were reloaded.
+ */
+bool sc_http_server_refresh_tls(struct sc_http_server *server, bool forced,
+				void (*say)(enum sc_level level, const char *fields, const char *format, ...));
+/* The last refresh found either problem. Any thread. */
+bool sc_http_server_tls_unusable(const struct sc_http_server *server);
 /* Any thread. */
 void sc_http_server_stats(const struct sc_http_server *server, struct sc_http_stats *ret_stats);
 /* Iterates over the connections of a server without threads, from and to NULL. */

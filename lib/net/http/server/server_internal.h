@@ -47,6 +47,8 @@ struct sc_http_server {
 	struct sc_loop *loop;
 	struct sc_http_options options;
 	struct sc_tls_context *tls; /* or NULL */
+	int64_t tls_check_us;       /* monotonic: when the next refresh is due */
+	atomic_bool tls_reload_failed, tls_out_of_date;
 	struct sc_http_worker *workers;
 	size_t worker_count;
 	struct sc_http_listener *listeners;

@@ -43,15 +43,15 @@ TEST(tokens_allow_what_they_say)
 	CHECK_INT(sc_tokens_allow(t, SC_SPAN("Bearer")), 0);
 	CHECK_INT(sc_tokens_allow(t, SC_SPAN("r1")), 0);
 	CHECK_INT(sc_tokens_allow(t, sc_span(NULL, 0)), 0);
-	CHECK_INT(sc_tokens_refresh(t, &err), 0);
+	CHECK_INT(sc_tokens_refresh(t, false, &err), 0);
 	write_text(path, "read r2\n");
-	CHECK_INT(sc_tokens_refresh(t, &err), 1);
+	CHECK_INT(sc_tokens_refresh(t, false, &err), 1);
 	CHECK_INT(sc_tokens_allow(t, SC_SPAN("Bearer r1")), 0);
 	CHECK_INT(sc_tokens_allow(t, SC_SPAN("Bearer r2")), MAY_READ);
 	write_text(path, "write x\n");
-	CHECK_INT(sc_tokens_refresh(t, &err), SC_E_CONFIG);
+	CHECK_INT(sc_tokens_refresh(t, false, &err), SC_E_CONFIG);
 	CHECK_STR(err.reason, "line 1: the first word must be one of read, publish, all");
-	CHECK_INT(sc_tokens_refresh(t, &err), 0); /* told once */
+	CHECK_INT(sc_tokens_refresh(t, false, &err), 0); /* told once */
 	CHECK_INT(sc_tokens_allow(t, SC_SPAN("Bearer r2")), MAY_READ);
 	sc_tokens_close(t);
 	unlink(path);
@@ -90,7 +90,7 @@ TEST(one_token_that_is_in_no_file)
 	CHECK_INT(sc_tokens_allow(t, SC_SPAN("Bearer secret")), 5);
 	CHECK_INT(sc_tokens_allow(t, SC_SPAN("Bearer secre")), 0);
 	CHECK_INT(sc_tokens_allow(t, SC_SPAN("Bearer secrets")), 0);
-	CHECK_INT(sc_tokens_refresh(t, &err), 0);
+	CHECK_INT(sc_tokens_refresh(t, false, &err), 0);
 	sc_tokens_close(t);
 	CHECK_INT(sc_tokens_one("SC_TOKEN", "a b", 1, &t, &err), SC_E_CONFIG);
 	CHECK_INT(sc_tokens_one("SC_TOKEN", "", 1, &t, &err), SC_E_CONFIG);

@@ -303,7 +303,7 @@ static inline void app_woken(void *arg)
 		sc_server_stats(app.server, &app.stats);
 		break;
 	case CMD_RELOAD:
-		if (sc_server_reload_tls(app.server, &app.err) < 0)
+		if (!sc_server_refresh_tls(app.server, true, NULL))
 			app.order_faults++;
 		break;
 	}

@@ -337,7 +337,7 @@ TEST(a_new_certificate_by_reload_and_a_bad_one_changes_nothing)
 	app_command(CMD_RELOAD);
 	CHECK_INT(app.order_faults, 1);
 	app.order_faults = 0;
-	CHECK_INT(app.err.code, SC_E_CONFIG);
+	CHECK(sc_server_tls_unusable(app.server));
 	check_name(ctx, "second");
 	SSL_CTX_free(ctx);
 	tear_down();
