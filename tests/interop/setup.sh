@@ -21,6 +21,7 @@
 #     promtool   promtool/                     PATH, or the system's apt sources, in the version that they have
 #     mosquitto  mosquitto/                    the same
 #     nchan      nchan/                        the system's apt sources: nginx and its module
+#     proxies    proxies/                      the same: nginx and HAProxy
 #     journal    journal/                      the same: journalctl and systemd-journald
 #     nats       nats/                         the same: nats-server
 #     centrifuge centrifuge/                   Go modules: centrifuge/go.sum; Go from conda-forge
@@ -278,6 +279,7 @@ install_set() {
 	promtool) set_of promtool "$(command -v promtool)" extract_promtool ;;
 	mosquitto) set_of mosquitto "$(command -v mosquitto mosquitto_sub)" extract_mosquitto ;;
 	nchan) set_of nchan "$(</etc/debian_version)" extract_nchan ;;
+	proxies) set_of proxies "$(</etc/debian_version)" extract_debs proxies nginx haproxy ;;
 	journal) set_of journal "$(</etc/debian_version)" extract_debs journal systemd libsystemd-shared ;;
 	nats) set_of nats "$(</etc/debian_version)" extract_debs nats nats-server ;;
 	kubernetes)
@@ -304,14 +306,14 @@ install_set() {
 	*)
 		echo "$0: no set is named '$1'; use quick, venv, python, wsmsg, socketio, clickhouse, node, durable, yjs, s3," \
 			"seaweedfs, minio, porcupine, autobahn, promtool, mosquitto, toolchain, glibc, compose, rclone, etcd," \
-			"nchan, journal, nats, centrifuge, kubernetes, ntfy, postgresql, dataframes, lmdb, jq or java" >&2
+			"nchan, proxies, journal, nats, centrifuge, kubernetes, ntfy, postgresql, dataframes, lmdb, jq or java" >&2
 		exit 64
 		;;
 	esac
 }
 
 [[ $# -gt 0 ]] || set -- quick python socketio clickhouse durable yjs s3 minio porcupine promtool mosquitto rclone etcd postgresql \
-	nchan journal nats ntfy lmdb
+	nchan proxies journal nats ntfy lmdb
 for name in "$@"; do
 	install_set "$name"
 done
