@@ -206,3 +206,21 @@ poll() { # RESPONSE
 	healthy '' sc-pub -q "$url/t" <in
 	healthy '' sc-sql -q t 'FROM log_outages'
 }
+
+@test "a server reloads a valid certificate, and loses a token that nobody uses" {
+	add t 1
+	self_signed one
+	echo kept >kept
+	printf '%s\n' kept 'prefix t read limited' unused >tokens
+	serve server --token-file tokens --cert one.pem --key one.key t
+	server=$pid
+	start kept sc-sub "wss://127.0.0.1:$port/t" --ca one.pem -T kept --from 1
+	start limited curl -sN --cacert one.pem -u :limited "https://127.0.0.1:$port/t"
+	wait_for lines kept.out 1
+	wait_for has limited.out greeting
+	sed -i /kept/!d tokens
+	kill -HUP "$server"
+	await limited # the server has now checked its connections
+	healthy '[1,1]' sc-sub -q "wss://127.0.0.1:$port/t" --ca one.pem -T kept --from 1 --until-end
+	run -1 has server.err warning
+}

@@ -12,8 +12,8 @@ prepare_container() {
 	cp sc.deb root/root/build/sc_1.deb
 	echo 'APT::Install-Recommends false; APT::Get::Assume-Yes true; Dpkg::Use-Pty false; quiet 2;' >root/etc/apt/apt.conf.d/test
 	quietly in_root apt-get -o Acquire::Languages=none update
-	quietly in_root apt-get install systemd-sysv curl
-	quietly in_root apt-get install --download-only /root/build/sc_1.deb nginx prometheus
+	quietly in_root apt-get install systemd-sysv curl openssl
+	quietly in_root apt-get install --download-only /root/build/sc_1.deb nginx haproxy prometheus
 	echo '127.0.0.1 localhost sc.example.com' >root/etc/hosts
 }
 

@@ -197,6 +197,8 @@ hit_start_limit() { inside journalctl -u "$1" | grep 'Start request repeated too
 	wait_for get http://sc.example.com/healthz
 	follow 'Serve through a proxy' 2
 	check_proxy
+	follow 'Serve through a proxy' 3
+	wait_for get http://sc.example.com:8080/healthz
 
 	offer_upgrade
 	beside subscriber sc-sub ws://127.0.0.1:8765/trades --from 1
@@ -232,6 +234,11 @@ hit_start_limit() { inside journalctl -u "$1" | grep 'Start request repeated too
 	wait_for eval '! metrics_have trades'
 	find root/var/lib/sc -mindepth 1 -name .trades.old -prune -o -print | diff /dev/null -
 	inside sh -ac '. /etc/sc/serve && sc-catchup s3://bucket/logs/trades' | cmp - rows
+	for block in 1 2 3 4 5; do
+		follow 'Manage tokens and certificates' $block
+	done
+	get --cacert cert.pem -u ":$(<root/root/second.token)" https://sc.example.com:8765/metrics >metrics
+	[[ $(grep -c '_unusable 0$' metrics) -eq 2 ]]
 	[[ $(not_followed) == $'Or install a tarball\nUpgrade' ]] # dist.bats runs the two tar commands
 	[[ -z $(inside systemctl list-units --failed --no-legend) ]]
 }
