@@ -6,9 +6,22 @@
 #include "capture/ledger.h"
 #include "json/scan.h"
 
+bool sc_bridge_is_undecided(const struct sc_bridge *b)
+{
+	const struct sc_bridge_connection *now = &b->now;
+
+	return now->request != SC_BRIDGE_NOT_ASKED && !now->has_cursor && !now->has_id &&
+	       !now->has_number && !now->has_gap;
+}
+
 void sc_bridge_opened(struct sc_bridge *b, enum sc_bridge_request request)
 {
-	b->now = (struct sc_bridge_connection){ .request = request };
+	/* A connection can move the event id without ending the outage, if its events give no rows. */
+	const bool may_have_skipped = b->now.has_gap || (b->now.has_id && !b->now.has_evidence);
+	const bool inherits_gap = may_have_skipped && !b->now.outages;
+
+	b->awaits_verdict &= sc_bridge_is_undecided(b) && request != SC_BRIDGE_NOT_ASKED;
+	b->now = (struct sc_bridge_connection){ .request = request, .has_gap = inherits_gap };
 }
 
 /* After a new row, the cursor is already past the outage. */
@@ -113,6 +126,11 @@ void sc_bridge_known_row(struct sc_bridge *b, bool is_last_stored)
 	b->now.has_cursor = true;
 }
 
+void sc_bridge_number(struct sc_bridge *b)
+{
+	b->now.has_number = true;
+}
+
 /* One key may continue only because it was quiet. */
 void sc_bridge_key_continued(struct sc_bridge *b, size_t keys)
 {
@@ -154,8 +172,14 @@ static void set_flags(struct sc_bridge_connection *now, struct sc_outage *outage
 
 void sc_bridge_describe(struct sc_bridge *b, struct sc_outage *outage)
 {
-	if (++b->now.outages == 1)
+	const bool precedes_connection = ++b->now.outages == 1;
+
+	if (precedes_connection) {
 		set_flags(&b->now, outage);
+		if (b->awaits_verdict)
+			sc_span_copy(outage->kind, sizeof(outage->kind), SC_SPAN(SC_MARK_SEQUEL));
+	}
+	b->awaits_verdict = precedes_connection;
 }
 
 int sc_bridge_mark(struct sc_bridge *b, struct sc_bytes *out)

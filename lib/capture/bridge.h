@@ -25,9 +25,10 @@ struct sc_bridge {
 	struct sc_bridge_counter cursors, ids;
 	bool is_stuck; /* the feed seems to refuse the cursor */
 	bool marked_stuck;
+	bool awaits_verdict; /* every connection that has ended since the last outage was undecided */
 	struct sc_bridge_connection {
 		enum sc_bridge_request request;
-		bool has_content, has_error, has_cursor, has_new_cursor, has_id;
+		bool has_content, has_error, has_cursor, has_new_cursor, has_id, has_number;
 		bool has_evidence, has_gap;
 		size_t continued_keys;
 		uint64_t outages; /* that were described; only the first precedes it */
@@ -43,13 +44,19 @@ void sc_bridge_event_id(struct sc_bridge *b, struct sc_span id);
 /* Also for stored rows, before the first connection. Both cursors are JSON. */
 void sc_bridge_new_row(struct sc_bridge *b, struct sc_span former, struct sc_span cursor);
 void sc_bridge_known_row(struct sc_bridge *b, bool is_last_stored);
+void sc_bridge_number(struct sc_bridge *b); /* any result of --sequence */
 /* Once for each key of --sequence whose first number follows its last. KEYS counts all. */
 void sc_bridge_key_continued(struct sc_bridge *b, size_t keys);
 void sc_bridge_gap(struct sc_bridge *b); /* across the outage; it outweighs all evidence */
 /* WAS_BRIEF: the connection, which had a cursor of --resume, ended at once. */
 void sc_bridge_ended(struct sc_bridge *b, bool was_brief);
 
-/* Sets `resumed` and `confirmed`. Call it for every start or disconnect that is marked. */
+/* The connection has shown nothing about its cursor, so the next one's evidence holds for both. */
+bool sc_bridge_is_undecided(const struct sc_bridge *b);
+/*
+ * Sets `resumed` and `confirmed`, and after undecided connections the kind SC_MARK_SEQUEL. Call it for
+ * every start or disconnect that is marked.
+ */
 void sc_bridge_describe(struct sc_bridge *b, struct sc_outage *outage);
 /* Appends the marks (capture/ledger.h) for what has changed since. Returns 0 or SC_E_NOMEM. */
 int sc_bridge_mark(struct sc_bridge *b, struct sc_bytes *out);

@@ -334,13 +334,34 @@ static struct sc_outage revised(struct sc_outage outage, const struct sc_outage 
 	return outage;
 }
 
+static void resolve_sequel(const struct sc_ledger *l, struct sc_outage *sequel)
+{
+	const struct sc_outage *last = &l->extensible;
+	/* Readers keep the longer of two revisions, and the clock may have gone back. */
+	const bool is_longer = last->began_us <= sequel->began_us &&
+			       last->ended_us < sequel->ended_us;
+	const bool joins = last->next_offset == sequel->next_offset && !l->has_gap && is_longer;
+
+	sc_span_copy(sequel->kind, sizeof(sequel->kind),
+		     sc_span_str(joins ? last->kind : "disconnect"));
+	if (!joins)
+		return;
+	sequel->began_us = last->began_us;
+	sequel->last_offset = sequel->revised_offset = sequel->next_offset;
+	memcpy(sequel->reason, last->reason, sizeof(sequel->reason));
+}
+
 static int add_outage(struct sc_ledger *l, struct sc_outage *outage, struct sc_bytes *lines)
 {
+	if (strcmp(outage->kind, SC_MARK_SEQUEL) == 0)
+		resolve_sequel(l, outage);
 	if (strcmp(outage->kind, SC_MARK_EXTENSION) == 0 ||
 	    strcmp(outage->kind, SC_MARK_VERDICT) == 0) {
 		if (sc_outage_precedes_log(&l->extensible))
 			return 0;
 		*outage = revised(l->extensible, outage);
+	} else {
+		l->has_gap = sc_outage_is_gap(outage);
 	}
 	if (!outage->began_us)
 		outage->began_us = MIN(l->deaf_us, outage->ended_us);

@@ -25,6 +25,7 @@ int sc_mark_arrival(struct sc_bytes *out, int64_t time_us); /* of the next rows 
 int sc_mark_outage(struct sc_bytes *out, const struct sc_outage *outage);
 #define SC_MARK_EXTENSION "extension" /* a kind that only moves the end of the last start or disconnect */
 #define SC_MARK_VERDICT "verdict"     /* one that only replaces its `resumed` and `confirmed` */
+#define SC_MARK_SEQUEL "sequel"       /* one that does both, but is a new disconnect after a row or gap */
 int sc_mark_unmapped(struct sc_bytes *out, int64_t time_us, const char *reason,
 		     struct sc_span message, bool binary);
 /* See sc_feed_report_change. */
@@ -53,6 +54,7 @@ struct sc_ledger {
 	bool unwraps;       /* the row of a pair that the feed sent is its message */
 	struct sc_feed_report *report;
 	bool directory_synced;
+	bool has_gap;     /* since `extensible` began */
 	uint64_t handled; /* the last line that is stored or set aside */
 	int64_t deaf_us, warning_due_us;
 	struct sc_bytes waiting_notes, waiting_outages, waiting_times,

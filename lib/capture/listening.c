@@ -133,7 +133,7 @@ bool sc_feed_tell(struct sc_feed_connection *from, struct sc_watch_event event)
 	return has_acted;
 }
 
-void sc_feed_listening_reach(struct sc_capture *c, enum sc_outcome outcome)
+static void reach(struct sc_capture *c, enum sc_outcome outcome, bool leaves_outage_open)
 {
 	struct sc_feed_listening *l = &c->listening;
 	const enum sc_outcome before = l->outcome;
@@ -143,14 +143,22 @@ void sc_feed_listening_reach(struct sc_capture *c, enum sc_outcome outcome)
 	l->outcome = outcome;
 	sc_client_credit(c->pipe.client, outcome);
 	if (sc_outcome_ends_outage(outcome) && !sc_outcome_ends_outage(before)) {
-		SC_FEED_TELL(c->active, SC_WATCH_DELIVERS, .received_us = sc_feed_arrival_us(c));
-		mark_change(c, SC_FEED_HEARD);
+		if (!leaves_outage_open) {
+			SC_FEED_TELL(c->active, SC_WATCH_DELIVERS,
+				     .received_us = sc_feed_arrival_us(c));
+			mark_change(c, SC_FEED_HEARD);
+		}
 		l->has_heard = true;
 	}
 	if (sc_outcome_is_healthy(outcome) && !sc_outcome_is_healthy(before)) {
 		sc_err_clear(&l->thrown_out);
 		mark_change(c, SC_FEED_WORKS);
 	}
+}
+
+void sc_feed_listening_reach(struct sc_capture *c, enum sc_outcome outcome)
+{
+	reach(c, outcome, false);
 }
 
 void sc_feed_listening_queued(struct sc_capture *c, int64_t arrival_us)
@@ -228,7 +236,8 @@ void sc_feed_listening_ended(struct sc_capture *c, const struct sc_client_ended 
 
 	if (!c->o->standby)
 		sc_timer_stop(l->timer);
-	sc_feed_listening_reach(c, ended->outcome);
+	/* An empty poll ends no outage, so a later one can confirm all of it, even in another run. */
+	reach(c, ended->outcome, sc_bridge_is_undecided(&c->resume.bridge));
 	l->outcome = SC_OUTCOME_FAILED;
 	if (ended->clean &&
 	    !ended->err->code) /* the reply to our close frame has followed all data */

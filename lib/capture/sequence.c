@@ -274,6 +274,7 @@ int sc_feed_sequence_check(void *capture, struct sc_span result, struct sc_err *
 	if (p.key.len > KEY_BYTES_MAX)
 		return sc_err_set(err, SC_E_DATA, TRIED, "the key is longer than %d bytes",
 				  KEY_BYTES_MAX);
+	sc_bridge_number(&c->resume.bridge);
 	if (p.last == ABSENT)
 		return 0;
 	c->sequence.found = true;

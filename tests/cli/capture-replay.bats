@@ -118,6 +118,62 @@ check_later() {
 	periods missed recorded recorded missed
 }
 
+# Prints its argument plus the cursor in every fourth run.
+write_poll() { echo 'echo >>runs; [ $(($(wc -l <runs) % 4)) != 1 ] || echo $((SC_CURSOR + $1))' >poll; }
+
+@test "evidence also confirms the empty polls before it, which add no line and reach no script" {
+	write_poll
+	record_command 'sh poll 1' --resume .
+	start follower sc-log read t --follow --outages
+	wait_for lines follower.out 1
+	sc-capture --source-cmd 'sh poll 1' --resume . --log t --retry-wait 10ms -n 2
+	for _ in 1 2 3 4; do record_command 'sh poll 1' --resume .; done
+	periods recorded recorded recorded
+	wait_for has follower.out '[4,4]'
+	prints follower.out sc-log read t
+	prints follower.out sc-catchup t --outages
+
+	cp t/outages.jsonl before
+	for _ in 1 2 3; do record_command 'sh poll 2' --resume .; done
+	cmp before t/outages.jsonl
+	record_command 'sh poll 2' --resume .
+	periods recorded recorded recorded missed
+	wait_for has follower.out sc_outage
+}
+
+# The second of three responses has this header, and skips ids in an event that gives no row.
+skip_ids_with() {
+	local head=$'HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\n'
+
+	rm -rf t
+	server "feed$((++feeds))" http "$head"$'\r\nid: 1\ndata: 1\n\n' cut \
+		next http "$head$1"$'\r\n\r\nid: 5\ndata: "beat"\n\n' cut next http "$head"$'\r\nid: 6\ndata: 6\n\n'
+	capture --sse --map numbers --log t -n 3
+}
+
+@test "evidence confirms a long empty poll too, but nothing before a skipped event id or number" {
+	record_command 'echo 1' --resume .
+	start follower sc-log read t --follow --outages
+	sc-capture --resume . --log t -n 1 --source-cmd '
+		mkdir once || exec echo 2
+		until grep -q next_offset.:2 t/outages.jsonl; do sleep 0.2; done'
+	periods recorded
+	wait_for has follower.out '[2,2]'
+	prints follower.out sc-log read t
+	stop follower
+
+	skip_ids_with 'Connection: close'
+	periods unconfirmed recorded
+	skip_ids_with 'Content-Length: 999'
+	periods unconfirmed
+
+	rm -r t
+	sc-capture --resume '.[0]' --map 'select(.[0])' --sequence '.[1]' --log t -n 3 --retry-wait 10ms --source-cmd '
+		echo >>runs
+		printf "%s\n" "[10]" "[null,5]" "[60,6]" | sed -n "$(wc -l <runs)p"'
+	periods missed recorded
+}
+
 # Answers every request that has a cursor with the file `response`, and others with new rows.
 start_forgetful_feed() {
 	cat >feed.py <<-'END'
@@ -141,7 +197,6 @@ start_forgetful_feed() {
 	polling=(sc-capture "http://127.0.0.1:$(<feed.out)/?c={cursor}" --resume objects.n --log t --retry-wait 20ms)
 }
 
-has_outages() { sc-log info --json t | jq -e ".outages | length > $1"; }
 has_stored() { sc-log read t | grep -F "$1"; }
 warns_of_cursor() { [[ $("${with_clock[@]}" sc-log check --levels t) == WARNING*'add --resume-reset-after 3'* ]]; }
 
@@ -175,8 +230,9 @@ warns_of_cursor() { [[ $("${with_clock[@]}" sc-log check --levels t) == WARNING*
 	for body in '{"n":10}' '' '[]' '{"ok":true,"result":[]}' '{"items":null}' '{ "items" : [ ] }'; do
 		echo "$body" >response
 		rm -rf t
+		requests=$(wc -l <feed.err)
 		start capture "${polling[@]}"
-		wait_for has_outages 4
+		wait_for lines feed.err $((requests + 5))
 		stop capture
 		run ! grep stuck_us t/.status/capture
 		sc-log info --json t | jq -e '[.outages[] | select(.kind == "disconnect")] | all(.resumed)'
