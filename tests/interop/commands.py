@@ -16,7 +16,21 @@ import sys
 import threading
 from pathlib import Path
 
-from scenario import EVERY_BYTE, FEW, INTEROP, Scenario, Source, capture_processes, hang_up, recipe, run, until, verify
+from scenario import (
+    EVERY_BYTE,
+    FEW,
+    INTEROP,
+    Scenario,
+    Source,
+    assert_shut_out,
+    capture_processes,
+    hang_up,
+    recipe,
+    run,
+    until,
+    verify,
+    verify_expiries,
+)
 
 LONG_TEXT = ('é€"\\' * 3000).encode()
 BINARY_LINE = EVERY_BYTE.replace(b"\n", b"") + b"."
@@ -278,6 +292,65 @@ def journal_reboot():
         scenario.check()
 
 
+def journal_expiries():
+    verify_expiries(Journal(), lambda: run("journalctl", "--rotate", "--vacuum-size=1").check_returncode())
+
+
+def journal_access():
+    source = Journal()
+    with Scenario(source).running():
+        (directory,) = Path("/run/log/journal").iterdir()
+        for path in directory / "system.journal", directory:
+            path.chmod(0)
+            assert_shut_out(source, "insufficient permissions", wrapper=("unshare", "--map-user=1"))
+
+
+def postgresql_logins():
+    source = Postgresql()
+    rules = Path("db/pg_hba.conf")
+    rules.write_text("host all recorder 127.0.0.1/32 scram-sha-256\n" + rules.read_text())
+    Path("passwords").touch(0o600)
+    Path("passwords").write_text("*:*:*:recorder:secret\n")
+    with Scenario(source).running() as scenario:
+        scenario.end_capture(signal.SIGTERM)
+        source.sql("CREATE USER recorder REPLICATION PASSWORD 'secret'")
+        recorder = ("env", "PGUSER=recorder", "PGPASSFILE=absent")
+        assert_shut_out(source, "no password supplied", wrapper=recorder)
+        assert_shut_out(source, "password authentication failed", wrapper=(*recorder, "PGPASSWORD=wrong"))
+        for setting in "PGPASSWORD=secret", "PGPASSFILE=passwords":
+            source.publish([b"0"])
+            assert "BEGIN" in run(*recorder, setting, "sc-capture", *source.capture(), "--count", "1").stdout
+
+
+def postgresql_expiries():
+    """The slot is the cursor, and only a person can replace a lost one."""
+    source = Postgresql()
+
+    def drop_slot():
+        query = "SELECT pg_terminate_backend(active_pid) FROM pg_replication_slots; SELECT pg_drop_replication_slot('sc')"
+        until(lambda: run("psql", "-p", str(source.port), "-Xc", query).returncode == 0, "a free slot")
+
+    def replace_slot():
+        drop_slot()
+        assert_shut_out(source, "does not exist", wrapper=("env", f"PGPORT={source.port}"))
+        source.sql("SELECT pg_create_logical_replication_slot('sc', 'test_decoding')")
+
+    verify_expiries(source, replace_slot)
+
+
+def mqtt_logins():
+    source = Mqtt()
+    run("mosquitto_passwd", "-b", "-c", "passwords", "recorder", "secret").check_returncode()
+    Path("broker.conf").write_text(Path("broker.conf").read_text().replace("allow_anonymous true", "password_file passwords"))
+    try:
+        source.start()
+        for login in "", "-u recorder -P wrong":
+            source.session = login
+            assert_shut_out(source, "not authorised")
+    finally:
+        source.stop()
+
+
 def equal_changes():
     source, note = Postgresql(), f"a: \r\nBEGIN 5\n\n 7\n{LONG_TEXT.decode()}"
     with Scenario(source).running() as scenario:
@@ -340,7 +413,8 @@ def application():
 
 SOURCES = {source.__name__: source for source in (Journal, Postgresql, Mqtt, MqttHex, TcpLines, PythonScript)}
 CASES = {case.__name__: case for case in (polls, journal_replays, journal_reboot, equal_changes, mqtt_stops, mqtt_drops,
-                                          application)}
+                                          application, journal_expiries, journal_access, postgresql_logins,
+                                          postgresql_expiries, mqtt_logins)}
 
 if __name__ == "__main__":
     if sys.argv[1] in SOURCES:

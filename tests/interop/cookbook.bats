@@ -112,6 +112,11 @@ postgresql_scenario() {
 	grep -E "^sc-capture: .* warning: .*gap" errors
 }
 
+@test "MQTT: a missing or wrong password fails the capture and its check" {
+	use_mosquitto
+	guide_scenario MQTT mqtt_logins
+}
+
 @test "TCP lines are missing only in reported outages" {
 	guide_scenario "TCP lines" TcpLines
 }
@@ -141,12 +146,28 @@ postgresql_scenario() {
 	journal_scenario journal_reboot
 }
 
+@test "journal: a missing permission fails the capture and its check" {
+	journal_scenario journal_access
+}
+
+@test "journal: the capture continues after two expiries of its cursor" {
+	journal_scenario journal_expiries
+}
+
 @test "PostgreSQL: every change is stored once" {
 	postgresql_scenario Postgresql
 }
 
 @test "PostgreSQL: equal changes are not taken for a replay, and keep their line breaks" {
 	postgresql_scenario equal_changes
+}
+
+@test "PostgreSQL: a missing or wrong password fails the capture and its check" {
+	postgresql_scenario postgresql_logins
+}
+
+@test "PostgreSQL: the capture continues after two expiries of its cursor, once the slot is replaced" {
+	postgresql_scenario postgresql_expiries
 }
 
 @test "cryptofeed's files give a Binance book" {

@@ -6,6 +6,7 @@ Describe the source in a subclass of Source, and pass an instance to verify(). T
 import contextlib
 import json
 import os
+import shutil
 import signal
 import socket
 import subprocess
@@ -20,6 +21,8 @@ INTEROP = Path(os.environ["SC_INTEROP"])
 FEEDS = Path(__file__).resolve().parents[2] / "examples/feeds"
 WAIT_S = 90
 FEW, MANY = 3, 25
+REFUSED_S = 7  # more than a silent connection needs to count as working
+FIRST_ATTEMPTS = 5
 EVERY_BYTE = bytes(range(256)) + b"\r\n\r\n"
 
 
@@ -163,6 +166,10 @@ class Source:
             self.process.kill()
             self.process.wait()
 
+    def restart(self) -> None:
+        self.stop()
+        self.start()
+
     def disconnected(self) -> contextlib.AbstractContextManager:
         """Cuts the capture's connection. It can connect again after the block."""
         return self.relay.blocked()
@@ -279,8 +286,7 @@ class Scenario:
     def restart_server(self, count: int) -> None:
         with self.source.disconnected():
             self.publish(count, is_required=self.source.is_durable)
-            self.source.stop()
-            self.source.start()
+            self.source.restart()
             self.publish_backlog()
         self.recover(self.source.is_durable or self.source.has_backlog)
 
@@ -293,6 +299,33 @@ class Scenario:
         reported = [outage for outage in self.info()["outages"] if outage.get("ended") and not outage.get("confirmed")]
         for number in missing:
             assert any(overlaps(outage, *self.times[number]) for outage in reported), (number, self.times[number], reported)
+
+
+def assert_shut_out(source: Source, reason: str, *options: str, wrapper: tuple[str, ...] = ()) -> None:
+    """A capture that cannot record gives the reason, fails its check, and does not flood the server."""
+    shutil.rmtree("refused", ignore_errors=True)
+    run("sc-log", "create", "refused").check_returncode()
+    before = len(source.relay.clients)
+    result = run(*wrapper, "sc-capture", *(options or source.capture()), "--log", "refused", "--for", f"{REFUSED_S}s")
+    connections = len(source.relay.clients) - before
+    print(f"status {result.returncode} after {connections} connections:", result.stderr[-1000:])
+    assert connections <= FIRST_ATTEMPTS + REFUSED_S
+    assert result.returncode in (os.EX_UNAVAILABLE, os.EX_PROTOCOL, os.EX_NOPERM) and reason in result.stderr
+    assert not run("sc-log", "read", "refused").stdout
+    assert run("sc-log", "check", "--levels", "refused").stdout.startswith("CRITICAL")
+
+
+def verify_expiries(source: Source, expire: Callable[[], None]) -> None:
+    """One capture continues after two expiries of its cursor, and reports what they lost."""
+    with Scenario(source).running() as scenario:
+        for _ in range(2):
+            with source.disconnected():
+                scenario.publish(FEW, is_required=False)
+                expire()
+            scenario.recover(expects_replay=False)
+            assert len(source.relay.clients) <= FIRST_ATTEMPTS
+        scenario.check()
+        assert len(scenario.missing()) > FEW, "a cursor has not expired"
 
 
 def verify(source: Source) -> None:

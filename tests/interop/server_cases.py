@@ -13,8 +13,8 @@ import sys
 from collections.abc import Callable
 from pathlib import Path
 
-from scenario import EVERY_BYTE, FEW, MANY, Relay, Scenario, Source, run, until, verify
-from servers import Centrifuge, Kubernetes, Nats, Ntfy
+from scenario import EVERY_BYTE, FEW, MANY, Relay, Scenario, Source, assert_shut_out, run, until, verify, verify_expiries
+from servers import Centrifuge, Kubernetes, KubernetesEvents, Nats, Ntfy, ProtectedNtfy
 
 
 def rows(log: str = "t") -> list[dict]:
@@ -43,6 +43,25 @@ def ntfy() -> None:
     verify(Ntfy())
 
 
+def token_file_logins(source: Source) -> None:
+    with Scenario(source).running():
+        options = source.capture()
+        anonymous = options[: options.index("--token-file")]
+        Path("wrong").write_text("tk_" + "x" * 29)
+        assert_shut_out(source, "403", *anonymous)
+        assert_shut_out(source, "401", *anonymous, "--token-file", "wrong")
+
+
+def ntfy_logins() -> None:
+    token_file_logins(ProtectedNtfy())
+
+
+def ntfy_expiries() -> None:
+    source = Ntfy()
+    source.is_durable = False
+    verify_expiries(source, source.restart)
+
+
 def nats() -> None:
     verify(Nats())
 
@@ -61,6 +80,13 @@ def nats_limits() -> None:
         assert frame in refused.read_bytes()
         assert_refused(source, "$ENV.NATS_TOKEN", '"wrong"', "Authorization Violation")
         assert_refused(source, "events.>", "events..a", "Invalid Subject")
+
+
+def nats_logins() -> None:
+    source = Nats()
+    with Scenario(source).running():
+        for setting in "--unset=NATS_TOKEN", "NATS_TOKEN=wrong":
+            assert_shut_out(source, "Authorization Violation", wrapper=("env", setting))
 
 
 def await_row(source: Source, options: list[str], payload: bytes, is_wanted: Callable[[dict], bool]) -> None:
@@ -106,6 +132,19 @@ def centrifuge_limits() -> None:
         assert sum("data" not in row for row in rows()) == 3
         assert_refused(source, "env.CENTRIFUGE_TOKEN", r"\"wrong\"", "invalid token")
         assert_refused(source, '"events"', '"other"', "permission denied")
+
+
+def centrifuge_logins() -> None:
+    source = Centrifuge()
+    with Scenario(source).running():
+        assert_shut_out(source, "bad request", wrapper=("env", "--unset=CENTRIFUGE_TOKEN"))
+        assert_shut_out(source, "invalid token", wrapper=("env", "CENTRIFUGE_TOKEN=wrong"))
+        assert_shut_out(source, "already subscribed", wrapper=("env", "CENTRIFUGE_TOKEN=subscribed"))
+
+
+def centrifuge_expiries() -> None:
+    source = Centrifuge()
+    verify_expiries(source, source.restart)
 
 
 class CentrifugeWithStandby(Centrifuge):
@@ -162,6 +201,17 @@ def kubernetes_expired() -> None:
         scenario.catch_up()
         scenario.check()
         assert len(scenario.missing()) == FEW - 1
+
+
+def kubernetes_logins() -> None:
+    token_file_logins(Kubernetes())
+
+
+def kubernetes_expiries() -> None:
+    source = KubernetesEvents()
+    verify_expiries(source, source.compact)
+    first, second = (row["object"] for row in rows() if row["type"] == "ERROR")
+    assert first == second and first["code"] == 410
 
 
 os.environ.update(NATS_TOKEN="secret", CENTRIFUGE_TOKEN="secret")

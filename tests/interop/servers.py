@@ -101,6 +101,21 @@ class ForgetfulNtfy(Ntfy):
         return [*super().capture(), "--resume", ".id"]
 
 
+class ProtectedNtfy(Ntfy):
+    """Anyone may publish, but reading needs the token."""
+
+    def server(self) -> list[str]:
+        token = "tk_" + "s" * 29
+        Path("token").write_text(token)
+        unusable_hash = "$2a$10$" + "a" * 53
+        options = f"""--auth-file users.db --auth-default-access write-only
+            --auth-users test:{unusable_hash}:admin --auth-tokens test:{token}"""
+        return [*super().server(), *options.split()]
+
+    def capture(self) -> list[str]:
+        return [*super().capture(), "--token-file", "token"]
+
+
 class Nats(Source):
     # Text with every control character, which also imitates the protocol.
     binary = EVERY_BYTE.decode("latin-1").encode() + b"MSG events.a 1 1\r\n1\r\nPING\r\n-ERR 'Authorization Violation'\r\n"
@@ -171,7 +186,8 @@ class Kubernetes(HttpSource):
     def server(self) -> list[str]:
         options = f"""--etcd-servers {self.etcd_url} --secure-port {self.port} --permit-address-sharing --cert-dir certificates
             --bind-address 127.0.0.1 --advertise-address 127.0.0.1 --endpoint-reconciler-type none --token-auth-file accounts
-            --service-account-key-file key --service-account-signing-key-file key --service-account-issuer test"""
+            --service-account-key-file key --service-account-signing-key-file key --service-account-issuer test
+            --authorization-mode RBAC"""
         # WatchList needs a newer etcd than the pinned one.
         return [f"{INTEROP}/kubernetes/bin/kube-apiserver", *options.split(), "--feature-gates", "WatchList=false"]
 
@@ -202,13 +218,33 @@ class Kubernetes(HttpSource):
         return True
 
     def capture(self) -> list[str]:
-        options = recipe("kubernetes", {"kubernetes.example": self.relay.address})
+        options = recipe("kubernetes", {"kubernetes.example": self.relay.address, Kubernetes.objects: self.objects})
         return [*options, "--ca", self.certificate, "--token-file", "token"]
 
+    def state(self, payload: bytes) -> dict:
+        return {"kind": "ConfigMap", "binaryData": {"payload": base64.b64encode(payload).decode()}}
+
     def publish(self, payloads: list[bytes], name: str = "events") -> None:
-        kind = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name}}
-        states = [kind | {"binaryData": {"payload": base64.b64encode(payload).decode()}} for payload in payloads]
+        states = [{"apiVersion": "v1", "metadata": {"name": name}} | self.state(payload) for payload in payloads]
         self.request("PATCH", f"{self.objects}/{name}?fieldManager=test", *(json.dumps(state).encode() for state in states))
 
     def payload(self, row: dict) -> bytes | None:
         return base64.b64decode(row["object"]["binaryData"]["payload"]) if row["type"] in ("ADDED", "MODIFIED") else None
+
+
+class KubernetesEvents(Kubernetes):
+    """Events have no watch cache, so every expiry gives the same error."""
+
+    objects = "/api/v1/namespaces/default/events"
+
+    def state(self, payload: bytes) -> dict:
+        return {"kind": "Event", "involvedObject": {"namespace": "default"}, "message": payload.decode()}
+
+    def payload(self, row: dict) -> bytes | None:
+        is_ours = row["object"]["metadata"].get("name") == "events"
+        return row["object"]["message"].encode() if is_ours else None
+
+    def compact(self) -> None:
+        """As the API server does every five minutes."""
+        version = json.loads(self.request("GET", self.objects))["metadata"]["resourceVersion"]
+        run(f"{INTEROP}/etcd/bin/etcdctl", "--endpoints", self.etcd_url, "compact", "--physical", version).check_returncode()

@@ -28,10 +28,16 @@ func must(err error) {
 }
 
 func connect(_ context.Context, event centrifuge.ConnectEvent) (centrifuge.ConnectReply, error) {
-	if event.Token != "" && event.Token != "secret" {
-		return centrifuge.ConnectReply{}, centrifuge.DisconnectInvalidToken
+	switch event.Token {
+	case "":
+		return centrifuge.ConnectReply{}, nil // the library refuses a client without credentials
+	case "secret":
+		return centrifuge.ConnectReply{Credentials: &centrifuge.Credentials{}}, nil
+	case "subscribed":
+		channels := map[string]centrifuge.SubscribeOptions{channel: {}}
+		return centrifuge.ConnectReply{Credentials: &centrifuge.Credentials{}, Subscriptions: channels}, nil
 	}
-	return centrifuge.ConnectReply{Credentials: &centrifuge.Credentials{}}, nil
+	return centrifuge.ConnectReply{}, centrifuge.DisconnectInvalidToken
 }
 
 func subscribe(event centrifuge.SubscribeEvent, reply centrifuge.SubscribeCallback) {
