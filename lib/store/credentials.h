@@ -3,7 +3,8 @@
  *
  * Owns      one cache for the process, so that a thousand archives run the command once.
  * Errors    those of store/command.h; SC_E_CONFIG: invalid output; SC_E_NOAUTH: the credentials
- *           have already expired. No secret is in an error.
+ *           have already expired. In an installed unit, SC_E_UNAVAILABLE replaces SC_E_NOAUTH.
+ *           No secret is in an error.
  * Safety    any thread; blocks while the command runs.
  * Source    AWS SDKs and Tools Reference Guide, "Process credential provider"; man/sc-s3.7.
  */
