@@ -24,6 +24,7 @@ static void request_free(struct request *r)
 		return;
 	sc_bytes_done(&r->frame);
 	sc_bytes_done(&r->reply);
+	free(r->failure);
 	free(r);
 }
 
@@ -345,6 +346,7 @@ bool sc_writer_next(struct sc_writer *w, struct sc_writer_reply *ret_reply)
 			*ret_reply = (struct sc_writer_reply){
 				.arg = r->publisher->arg,
 				.text = sc_bytes_span(&r->reply),
+				.failure = r->failure,
 				.greet = r->kind == GREET,
 				.close_code = r->close_code,
 			};

@@ -67,6 +67,7 @@ int sc_publisher_frame(struct sc_publisher *publisher, struct sc_span frame, str
 struct sc_writer_reply {
 	void *arg;           /* of the publisher */
 	struct sc_span text; /* the frame to send; empty when there is only a resume */
+	const char *failure; /* why rows cannot be stored, at most once a minute; or NULL */
 	bool resume;         /* read from it again */
 	bool greet;          /* send the greeting now; there is no text */
 	int close_code; /* not 0: close with the text as the reason; later frames are not stored */

@@ -1,12 +1,26 @@
 /* cast/writer_commit.c: the writer's thread checks frames, commits them in batches and replies. */
 #include <sys/param.h>
 
+#include "base/clock.h"
 #include "base/peer.h"
 #include "cast/wire/refusal.h"
 #include "cast/writer_internal.h"
 #include "replication/replication.h"
 
 #define COMMIT_BYTES_MAX (4u << 20) /* of rows in one commit, unless one frame has more */
+#define REPORT_INTERVAL_US (INT64_C(60) * 1000000)
+
+static void note_failure(struct sc_writer *w, struct request *r, const char *reason)
+{
+	int64_t now_us = sc_mono_us();
+
+	w->moved.failed++;
+	if (r->failure || now_us < w->report_due_us)
+		return;
+	r->failure = strdup(reason);
+	if (r->failure)
+		w->report_due_us = now_us + REPORT_INTERVAL_US;
+}
 
 /* Without memory for a reply there is none; the connection learns it by the text being empty, and
  * is closed by the server. */
@@ -14,7 +28,7 @@ static void reply_error(struct sc_writer *w, struct request *r, const char *word
 			const char *detail)
 {
 	if (!strcmp(word, SC_PUBLISH_FAILED))
-		w->moved.failed++;
+		note_failure(w, r, detail);
 	else if (r->kind != BLOCK || strcmp(word, SC_PUBLISH_REJECTED) != 0)
 		w->moved.refused++; /* a rejected block counts if its rows return as frames */
 	r->publisher->block_failed |= r->kind == BLOCK;

@@ -38,6 +38,7 @@ struct request {
 	struct sc_bytes frame;
 	struct sc_publish publish; /* of the frame; its count is 0 until that is parsed */
 	struct sc_bytes reply;
+	char *failure;      /* see sc_writer_reply */
 	int64_t arrived_us; /* 0 without an interval */
 	uint64_t seq, seq_last;
 	size_t count;        /* of its rows in the batch */
@@ -74,6 +75,7 @@ struct sc_writer {
 	struct sc_log *log;
 	struct sc_batch batch; /* a group is a request; not empty only while the log is open */
 	unsigned singly;       /* not 0: each request gets its own commit */
+	int64_t report_due_us; /* monotonic; no failure is reported before it */
 	struct sc_writer_stats moved; /* added to stats when the replies are given over */
 };
 

@@ -6,6 +6,8 @@ Method  a small tmpfs in a mount namespace of our own (full_test.sh), filled by 
         no rights.
 """
 
+import contextlib
+import json
 import os
 import resource
 import signal
@@ -213,6 +215,31 @@ def a_server_goes_on_when_it_is_full(folder):
     finally:
         os.close(ready)
         server.kill()
+
+
+@lab.test
+def a_server_and_its_publisher_name_the_full_disk(folder):
+    disk = small_disk(folder)
+    log = os.path.join(disk, "log")
+    good("sc-log", "create", log)
+    with contextlib.ExitStack() as stack:
+        server = Program(folder, "server", "sc-serve", "--publish", "--listen", ":0", "--ready-fd", "1", log)
+        stack.callback(server.kill)
+        until(lambda: server.out().endswith(b"\n"), "the server is ready")
+        url = f"ws://127.0.0.1:{json.loads(server.out())['port']}/log"
+        good("sc-pub", url, input=rows(1, 1))
+        check("cannot store" not in server.err(), server.err())
+        ballast = fill(disk)
+        source = stack.enter_context(open(os.path.join(folder, "rows"), "w+b"))
+        source.write(rows(2, 20000))
+        source.seek(0)
+        publisher = Program(folder, "publisher", "sc-pub", "-P", "p", "--bare", url, stdin=source)
+        stack.callback(publisher.kill)
+        until(lambda: NO_SPACE in publisher.err(), "the publisher gives the reason")
+        os.unlink(ballast)
+        check(publisher.wait() == 0, publisher.err())
+        check(server.err().count(f"published to stream 'log': {NO_SPACE}") == 1, server.err())
+        check(len(read_all(log)) == 20001, "rows are missing or repeated")
 
 
 if __name__ == "__main__":

@@ -786,6 +786,11 @@ uint64_t sc_outbox_oldest_line(const struct sc_outbox *b)
 	return b->first && b->first->count ? b->first->notes[0].line : 0;
 }
 
+const char *sc_outbox_reason(const struct sc_outbox *b)
+{
+	return b->detail;
+}
+
 uint64_t sc_outbox_moved(const struct sc_outbox *b)
 {
 	return b->moved;

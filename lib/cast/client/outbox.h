@@ -93,6 +93,7 @@ bool sc_outbox_stored(const struct sc_outbox *outbox, size_t index,
 void sc_outbox_drop(struct sc_outbox *outbox);
 /* After the drop: that may have been the last reply that was awaited. As sc_outbox_reply. */
 int sc_outbox_settle(struct sc_outbox *outbox, enum sc_outbox_step *ret_step, struct sc_err *err);
+const char *sc_outbox_reason(const struct sc_outbox *outbox); /* of the last refusal; may be empty */
 void sc_outbox_resend(struct sc_outbox *outbox);
 
 /* The connection is lost. Negative: rows that were sent and not acknowledged are in doubt, and may

@@ -150,16 +150,20 @@ static void on_later(void *arg)
 /* The server cannot store rows now. */
 static void wait_for_server(struct publication *p)
 {
+	const char *reason = sc_outbox_reason(p->box);
 	struct sc_err err;
+	char text[sizeof(err.reason) + sizeof("; retrying")];
 
-	sc_err_set(&err, SC_E_BUSY, tried, "the server cannot store rows now");
+	sc_err_set(&err, SC_E_BUSY, tried, "the server cannot store rows now%s%s",
+		   *reason ? ": " : "", reason);
 	if (sc_pipe_fail_over(&p->pipe, &err, -1))
 		return;
 	p->later_ms = p->later_ms ? 2 * p->later_ms : LATER_MS;
 	if (p->later_ms > LATER_MAX_MS)
 		p->later_ms = LATER_MAX_MS;
 	sc_timer_start(p->later_timer, p->later_ms);
-	sc_events_warning(p->pipe.events, "the server cannot store rows now; retrying");
+	snprintf(text, sizeof(text), "%s; retrying", err.reason);
+	sc_events_warning(p->pipe.events, text);
 }
 
 static void take_step(struct publication *p, enum sc_outbox_step step)

@@ -124,6 +124,10 @@ void sc_publish_replies(struct sc_host *host)
 	while (sc_writer_next(host->writer, &r)) {
 		struct sc_visit *v = r.arg;
 
+		if (r.failure)
+			sc_app_say(host->app, SC_WARNING,
+				   "cannot store the rows published to stream '%s': %s", host->name,
+				   r.failure);
 		if (v->close.code)
 			continue;
 		if (r.close_code)
