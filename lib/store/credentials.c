@@ -1,12 +1,12 @@
 /* store/credentials.c: credentials from a profile's credential_process, cached and renewed. */
 #include "store/credentials.h"
 
-#include <errno.h>
 #include <pthread.h>
 #include <stdlib.h>
 
 #include "base/clock.h"
 #include "base/parse.h"
+#include "base/unit.h"
 #include "json/scan.h"
 #include "store/command.h"
 #include "store/request.h"
@@ -99,14 +99,6 @@ static int store_output(struct sc_span output, struct sc_err *err)
 	return 0;
 }
 
-/* The unit names its program, so that a job which inherits the variable keeps its statuses. */
-static bool is_service(void)
-{
-	const char *program = getenv("SC_SERVICE");
-
-	return program && strcmp(program, program_invocation_short_name) == 0;
-}
-
 static int fetch(const struct sc_aws *aws, const struct sc_store_settings *settings,
 		 struct sc_err *err)
 {
@@ -123,7 +115,7 @@ static int fetch(const struct sc_aws *aws, const struct sc_store_settings *setti
 		rc = store_output(sc_span(output.data, output.len), err);
 	sc_bytes_wipe(&output);
 	/* The command fails alike for a rejected login and for a token service that is down. */
-	if (rc == SC_E_NOAUTH && is_service()) {
+	if (rc == SC_E_NOAUTH && sc_unit_is_service()) {
 		rc = SC_E_UNAVAILABLE;
 		err->code = rc;
 	}

@@ -100,6 +100,12 @@ refused() {
 	refused 78 'more than 65536 bytes'
 }
 
+@test "a failing command is a temporary failure only for the program that a unit names" {
+	process false
+	SC_SERVICE=sc-catchup refused 69 'exited with status 1'
+	SC_SERVICE=sc-sub refused 77 'exited with status 1'
+}
+
 @test "invalid output is reported without its values" {
 	for member in '"Version": 2' '"AccessKeyId": ""' '"SecretAccessKey": null' '"SessionToken": ["secret"]' \
 		'"Expiration": "secret-1"' '"Expiration": "1h"'; do

@@ -3,7 +3,7 @@
 is_passed_on() { # VARIABLE
 	case $1 in
 	# What the programs read, or set for a script. The other SC_ variables are the tests' own settings.
-	SC_*_OPTIONS | SC_S3_* | SC_TOKEN | SC_BROKER_URL | SC_LASTING_ERRORS | SC_BOOT_ID | SC_FAULT) false ;;
+	SC_*_OPTIONS | SC_S3_* | SC_TOKEN | SC_BROKER_URL | SC_LASTING_ERRORS | SC_SERVICE | SC_BOOT_ID | SC_FAULT) false ;;
 	SC_CHANNEL | SC_CURSOR | SC_FIRST_OFFSET | SC_LOG | SC_OFFSET | SC_OUTAGE | SC_REFERENCE | SC_SUBJECT | SC_UID | SC_URL) false ;;
 	SC_FAILED_LIST) false ;; # not for the runs that a test starts
 	SC_* | PATH | HOME | TMPDIR | LD_LIBRARY_PATH | *SAN_OPTIONS | BATS_TEST_TIMEOUT) true ;;
