@@ -1,6 +1,7 @@
 /* cast/client/publication.c: publish lines over any number of connections. */
 #include "cast/client/publication.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "base/hex.h"
