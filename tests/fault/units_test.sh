@@ -1,0 +1,3 @@
+#!/bin/sh
+# Each installed unit, while something that it depends on is unavailable. See units.py.
+exec python3 -B "$(dirname "$0")/units.py" "$@"
