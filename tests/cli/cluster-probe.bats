@@ -72,6 +72,18 @@ responds() { # STATUS PATH CURL-ARGUMENT...: leaves the files headers and body
 	stop s3 CONT
 }
 
+certificate_unusable() { responds 200 /metrics && grep -x "sc_certificate_unusable $1" body; }
+
+@test "a failed reload of the certificates for forwarding is retried" {
+	self_signed ca
+	ready node "${command[@]}" --peer-ca ca.pem
+	mv ca.pem away.pem
+	kill -HUP "${sc_pids[node]}"
+	wait_for certificate_unusable 1
+	mv away.pem ca.pem
+	wait_for certificate_unusable 0
+}
+
 @test "wrong credentials and settings are not retried" {
 	AWS_SECRET_ACCESS_KEY=wrong run -77 timeout "$SC_WAIT_S" "${command[@]}" --retry-for 1h
 	stop s3

@@ -238,12 +238,16 @@ static void refresh_tokens(struct sc_ds_http *http, bool forced)
 static void refresh_tls(struct sc_ds_http *http, bool forced)
 {
 	const bool reloaded = sc_http_server_refresh_tls(http->server, forced, http->o.say);
+	const bool is_requested = forced || reloaded;
+	const bool is_retry_due = http->peer_tls_unusable &&
+				  sc_mono_us() >= http->peer_tls_retry_us;
 	struct sc_err err;
 
-	if (!http->o.node || !(forced || reloaded))
+	if (!http->o.node || !(is_requested || is_retry_due))
 		return;
+	http->peer_tls_retry_us = sc_mono_us() + TICK_MS * INT64_C(1000);
 	http->peer_tls_unusable = sc_ds_http_load_peer_tls(http, &err) < 0;
-	if (http->peer_tls_unusable)
+	if (http->peer_tls_unusable && is_requested)
 		sc_ds_http_warn(http, &err, "; keeping the old certificates for forwarding");
 }
 

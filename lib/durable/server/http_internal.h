@@ -167,6 +167,7 @@ struct sc_ds_http {
 	struct sc_tokens *tokens;
 	_Atomic uint64_t token_reloads;
 	atomic_bool tokens_unusable, peer_tls_unusable; /* their last reload failed */
+	int64_t peer_tls_retry_us;                      /* monotonic */
 	struct sc_ds_logs logs;
 	struct sc_ds_monitor *monitor;
 	struct sc_bytes every; /* the fields of every answer, as lines */
