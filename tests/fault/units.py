@@ -186,26 +186,28 @@ class Serve(Server):
 
 class Streams(Server):
     unit_name = "sc-streams"
-    large_row = 100_000  # it is an argument
+    large_row = 32 << 20  # more than the store has allocated ahead
 
     def send(self, row):
         target = "v1/stream/s", "-H", "Content-Type: text/plain"
         if not self.accepted:
             self.request(*target, "-X", "PUT")
-        return self.request(*target, "-d", row).returncode == 0
+        Path("body").write_text(row)
+        return self.request(*target, "--data-binary", "@body").returncode == 0
 
     def output(self):
         return self.request("v1/stream/s?offset=-1").stdout
 
 
 class StreamsStore(Streams):
+    large_row = 100_000  # these are accepted, and must fit into one response
     needs = (*S3, "disk")
     options = Server.options + " --store s3://bucket/streams --advertise https://127.0.0.1:9000"
 
 
 class Broker(Server):
     unit_name = "sc-broker"
-    large_row = Streams.large_row
+    large_row = 100_000  # it is an argument
     client = ("--url", "wss://127.0.0.1:9000/", *CLIENT)
 
     def prepare(self):
