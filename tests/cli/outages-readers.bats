@@ -158,8 +158,9 @@ all_give() { for reader in read_log catchup sub; do gives "$1" "$reader" "${@:2}
 		run -0 --separate-stderr "$reader" --from 1 --contiguous
 		[[ ${#lines[@]} == 9 && ${#stderr_lines[@]} == 1 && $stderr == *'recorded 1 gap and 2 outages in this range'* ]]
 	done
-	run -0 --separate-stderr sub --from 1 --events 6 6>events
+	run -0 --separate-stderr sub --from 1 --outages --events 6 6>events
 	[[ -z $stderr && $(grep '"outage"' events | brief) == 'disconnect@3 gap@6 start@6' ]]
+	jq -se 'last.messages == 10' events
 }
 
 @test "a missing record is reported once, and a damaged one despite -q" {

@@ -49,7 +49,7 @@ static void deliver(struct sc_client_blocks *b, struct sc_span lines)
 	}
 }
 
-static void drop(struct sc_client_blocks *b, size_t message_bytes)
+void sc_client_blocks_discount(struct sc_client_blocks *b, size_t message_bytes)
 {
 	b->blocks++;
 	b->dropped_bytes += message_bytes;
@@ -70,7 +70,7 @@ static void take_first(struct sc_client_blocks *b)
 	b->pending--;
 	if (!wants_rows(b)) {
 		sc_pool_cancel(&q->job);
-		drop(b, q->message.len);
+		sc_client_blocks_discount(b, q->message.len);
 		return;
 	}
 	sc_pool_wait(&q->job);
@@ -132,7 +132,7 @@ void sc_client_blocks_put(struct sc_client_blocks *b, struct sc_span message)
 	}
 	sc_client_blocks_drain(b);
 	if (!wants_rows(b))
-		drop(b, message.len);
+		sc_client_blocks_discount(b, message.len);
 	else if (sc_lines_decode(&b->decoder, message, &lines, &err) < 0)
 		sc_pipe_give_up(b->pipe, &err);
 	else

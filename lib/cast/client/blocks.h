@@ -46,6 +46,8 @@ void sc_client_blocks_end_read(struct sc_client_blocks *blocks);
 void sc_client_blocks_drain(struct sc_client_blocks *blocks);
 /* Completes the last read, and makes ENDED count a message for each row and no unwanted block. */
 void sc_client_blocks_ended(struct sc_client_blocks *blocks, struct sc_client_ended *ended);
+/* A message gave no row, so sc_client_blocks_ended does not count it. */
+void sc_client_blocks_discount(struct sc_client_blocks *b, size_t message_bytes);
 void sc_client_blocks_done(struct sc_client_blocks *blocks);
 
 #endif

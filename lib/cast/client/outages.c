@@ -9,8 +9,7 @@
 
 bool sc_subscription_wants_outages(const struct subscription *s)
 {
-	return s->o->selection.outages || s->o->events.fd >= 0 ||
-	       sc_outages_are_reported(s->o->session.contiguous);
+	return s->o->selection.outages || sc_outages_are_reported(s->o->session.contiguous);
 }
 
 static void warn_of_fault(struct subscription *s, const struct sc_err *fault)
@@ -112,6 +111,7 @@ bool sc_subscription_outages_message(struct subscription *s, struct sc_span mess
 
 	if (!value.len)
 		return false;
+	sc_client_blocks_discount(&s->blocks, message.len);
 	if (sc_span_is(value, SC_OUTAGES_NONE)) {
 		warn_of_absence(s, SC_OUTAGES_NO_RECORD);
 	} else if (sc_span_is(value, SC_OUTAGES_DAMAGED)) {

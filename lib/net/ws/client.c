@@ -10,6 +10,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/peer.h"
+#include "base/unit.h"
 #include "net/ws/client_internal.h"
 
 /* The policy. */
@@ -72,6 +73,8 @@ static bool hopeless(const struct sc_client *c, const struct sc_link *l, int64_t
 
 	if (c->o.retry.refused || refusal_may_pass(c, s, now_us))
 		return false;
+	if (c->ever_open && l->cause.errnum == EACCES && sc_unit_is_service())
+		return false; /* a new token file may get its owner later, and no login was sent */
 	if (l->cause.code == SC_E_NOAUTH || s == 401 || s == 403 || s == 404 || s == 407 ||
 	    s == 410)
 		return true;
