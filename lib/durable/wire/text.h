@@ -84,8 +84,8 @@ void sc_ds_cursor_next(struct sc_span client, int64_t now_us, uint64_t jitter,
 /* -- the query of a GET: form-decoded into SCRATCH (emptied first) -- */
 struct sc_ds_query {
 	struct sc_span offset, live, cursor; /* data NULL = absent; the first of repeated ones */
-	struct sc_span last_event_id;        /* lastEventId, likewise */
 	bool offset_repeated;
+	struct sc_span last_event_id; /* lastEventId, as the other spans */
 };
 /* RAW is what follows '?'. A broken %XX stands for itself. SC_E_NOMEM or 0. */
 int sc_ds_query_parse(struct sc_span raw, struct sc_bytes *scratch, struct sc_ds_query *ret_query);
