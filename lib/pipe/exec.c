@@ -436,7 +436,8 @@ int sc_exec_flush(struct sc_exec *e, struct sc_err *err)
 {
 	char *argv[] = { "sh", "-c", e->script.data, NULL };
 	char first[48] = "SC_FIRST_OFFSET", last[48] = "SC_OFFSET"; /* a run without any has none */
-	const char *env[] = { first, last, "SC_OUTAGE", NULL };
+	/* What a service's command runs is a single job; see base/unit.h. */
+	const char *env[] = { first, last, "SC_OUTAGE", "SC_SERVICE", NULL };
 	struct sc_child_options options = { .argv = argv,
 					    .env = env,
 					    .detached = e->o.timeout_ms > 0 };

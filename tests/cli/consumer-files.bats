@@ -82,6 +82,11 @@ is_reported() { grep -q 'standard output was deleted' "$1.err"; }
 	done
 }
 
+@test "a service's command is no service" {
+	SC_SERVICE=sc-log run -0 sc-log read t -n 1 --exec 'echo "${SC_SERVICE-unset}"'
+	[[ $output == unset ]]
+}
+
 @test "a failed sync of the cursor is an error, and starts no further run" {
 	SC_FAULT=fdatasync:1:EIO run -74 --separate-stderr sc-log read t --cursor c --exec 'echo $SC_OFFSET'
 	[[ $output == 1 && $stderr == *"cannot sync cursor file 'c'"* ]]
