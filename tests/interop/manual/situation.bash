@@ -11,6 +11,9 @@ prepare_logs() {
 
 	for log in data/{trades,quotes,l2,raw,okx,orders} A orders trades; do
 		mentions "(^|[ =])(\./)?$log( |$)" || continue
+		if mentions '(--|log_)outages'; then
+			sc-capture -q --log "$log" --source-cmd 'cat sample.ndjson' --exit-on-close 1000
+		fi
 		mentions "create( --[a-z]+( [^ ]+)?)* $log" || sc-log append -q --create "$log" <rows.ndjson
 	done
 	if mentions 'ws://|(--dir|info) data( |$)|(prod|backup)/trades|PWD/data' && [[ ! -e data/trades ]]; then
