@@ -571,7 +571,7 @@ BENCHES = {"fanout": bench_fanout, "lagging": bench_lagging, "bulk": bench_bulk,
            "sub": lambda b: bench_sub(b, record, missing), "idle": lambda b: bench_idle(b, record, missing),
            "arrow": lambda b: bench_arrow(b, record, missing),
            **pipeline_benches(record, missing)}
-# These take about 28 minutes on two 2 GHz cores.
+# These take about 31 minutes on two 2 GHz cores.
 DEFAULT_GROUPS = ("capture", "split", "standby", "append", "bulk", "durable", "transfer", "search", "s3_replay", "fill",
                   "outages", "questions", "streams")
 
