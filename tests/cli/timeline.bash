@@ -52,6 +52,8 @@ record_month() {
 	start feed "$SC_TESTS/cli/peer.py" "${steps[@]}"
 	wait_for test -s feed.out
 	shift_clock $((-20 * 86400))
+	# A timer that fired between a skip and its message would extend the first outage, or take that message's report.
+	stop_clock
 	# No ping is answered in the skipped hours, so with pings they would be part of the next outage.
 	capture=("${with_clock[@]}" sc-capture "ws://127.0.0.1:$(head -n 1 feed.out)/" --log month --sequence .n --ping none)
 	start capture "${capture[@]}"
