@@ -4,7 +4,7 @@
 #     tests/lint-new.sh [FILE]...
 #
 # A file is new unless it existed in the first release, under this name or an earlier one.
-# SC_LINT_ANALYZED names a commit that has passed. A file that is unchanged since then, as are its headers and .clang-tidy,
+# SC_LINT_ANALYZED names a commit that has passed. A file that is unchanged since then, as is .clang-tidy,
 # gets all checks but those of the static analyzer, which take nine tenths of the time.
 set -euo pipefail
 cd "$(dirname "$0")/.."
@@ -31,18 +31,15 @@ install_ruff() {
 	cp tests/lint-requirements.txt "$tools/installed"
 }
 
-was_analyzed() { # FILE FLAG...
-	local rule
-
+was_analyzed() { # FILE
 	[[ -n ${SC_LINT_ANALYZED-} ]] && git cat-file -e "$SC_LINT_ANALYZED:$1" 2>/dev/null || return
-	rule=$(gcc -MM "$@") || return
-	tr -d '\\' <<<"${rule#*:}" | xargs git --no-optional-locks diff --quiet "$SC_LINT_ANALYZED" -- .clang-tidy
+	git --no-optional-locks diff --quiet "$SC_LINT_ANALYZED" -- .clang-tidy "$1"
 }
 
 tidy() { # HEADER_FILTER FILE
 	local flags=(-std=gnu11 -D_GNU_SOURCE '-DSC_VERSION="0"' -Ilib) options=(--quiet "--header-filter=$1")
 
-	! was_analyzed "$2" "${flags[@]}" || options+=('--checks=-clang-analyzer-*')
+	! was_analyzed "$2" || options+=('--checks=-clang-analyzer-*')
 	# The analyzer's default budget for a function is nine times larger, and takes too long.
 	clang-tidy "${options[@]}" "$2" -- "${flags[@]}" -fno-caret-diagnostics -Xclang -analyzer-config -Xclang max-nodes=25000
 }

@@ -23,7 +23,7 @@
 # name contains NAME. SC_BUILD is the build folder (build; build/asan for a sanitized one).
 # What the tests run is first built there, with the flags that it remembers. Another tree's build is tested as it is.
 # After "previous", cli and interop/feeds omit the cases that they would only repeat.
-# --after says that TIER has just been run, so "previous" omits its cases in the cli files that have not changed.
+# --after says that TIER has just been run, so "previous" omits those of its cli cases that have not changed.
 # --case runs only the cases whose name contains TEXT, in files that have cases: bats, C and Python tests.
 # SC_TEST_LIMIT_S replaces the time limits of files and cases. SC_FAILED_LIST is a file to which the failures are appended.
 # SC_KEEP=1 keeps the directory of each file that fails, and prints its path.
@@ -98,46 +98,8 @@ trap 'exit 143' TERM
 # --- what there is to run ---------------------------------------------------------------------------------------
 
 source tests/lib/tiers.bash
+source tests/lib/repeats.bash
 tiers_load
-
-code_of() { grep -hvE '^(#|$)' "$@"; }
-
-# Whether the recipes of TREE equal today's, apart from comments.
-has_current_recipes() { # TREE
-	cmp -s <(code_of examples/{feeds,books}/*.options) <(code_of "$1"/examples/{feeds,books}/*.options)
-}
-
-helpers_of() { sed -En 's|^load ([a-z0-9_-]+)$|tests/cli/\1.bash|p' "$1"; } # SOURCE
-
-# A cli file that reads the manual or the examples tests something else in the last release's tree.
-reads_its_tree() { helpers_of "$1" | xargs grep -qE 'SC_ROOT|/lib/guide|/man/|/examples/' "$1"; } # SOURCE
-
-# Print the cases of the last release's cli file that --after's tier has run, with the same code and helpers.
-finished_cases() { # cli/NAME
-	local source=tests/$1.bats file omitted
-
-	[[ -n $finished_tier && $1 == cli/* && -f $source ]] || return 0
-	tiers_select "$finished_tier" plain "$1" "$source" && ! reads_its_tree "$source" || return 0
-	for file in "$source" $(helpers_of "$source"); do
-		cmp -s "$file" "$work/previous/$file" || return 0
-	done
-	cases_of "$source" | grep -vxF -e "$omitted"
-}
-
-# Print the job of this run that has the last release's copy of a file, with the same code and input.
-twin_of() { # SUITE/NAME SOURCE
-	local tree=previous
-
-	[[ -v omitted_of[previous/$1] ]] || return 1
-	case $1 in
-	cli/*) ! reads_its_tree "$2" ;;
-	interop/feeds)
-		[[ ! -v omitted_of[previous/upgraded/$1] ]] || tree=previous/upgraded
-		has_current_recipes "$work/$tree" && diff -rq -x __pycache__ {.,"$work/$tree"}/tests/interop/feeds >/dev/null
-		;;
-	*) false ;;
-	esac && cmp -s <(code_of "$2") <(code_of "$work/$tree/$2") && echo "$tree/$1"
-}
 
 # Queue the installation of the third-party programs that a file uses.
 require_sets() { # SOURCE
@@ -178,7 +140,7 @@ job() {
 	if [[ $suite == previous ]]; then
 		repeated=$(finished_cases "$name")
 	elif twin=$(twin_of "$suite/$name" "$source"); then
-		repeated=$(cases_of "$source" | grep -vxF -e "${omitted_of[$twin]}")
+		repeated=$(unchanged_cases "$source" | grep -vxF -e "${omitted_of[$twin]}")
 	fi
 	if [[ -n ${repeated-} ]]; then
 		omitted+=$'\n'$repeated

@@ -7,7 +7,7 @@ setup() {
 	mkdir -p tests/{cli,lib,released} examples/{systemd,books} completions lib/sc build/bin
 	touch lib/sc/libsc.map
 	echo test-helpers: >Makefile # build.bats tests the runner with the real one
-	(cd "$SC_ROOT" && cp --parents -t "$OLDPWD" tests/run.sh tests/lib/{tiers,environment}.bash tests/released/{checkout.sh,accept.py})
+	(cd "$SC_ROOT" && cp --parents -t "$OLDPWD" tests/run.sh tests/lib/{tiers,repeats,environment}.bash tests/released/{checkout.sh,accept.py})
 	printf '%s\n' 'quick long long cli/*' 'long release release cli/a: slow (very*' 'release - - toolchain/*' >tests/tiers.txt
 	# These cases can end before the watchdog of bats 1.11 has set its trap, and bats then waits for the whole time limit.
 	sed -i 's/^export BATS_TEST_TIMEOUT=.*/unset BATS_TEST_TIMEOUT/' tests/run.sh
@@ -94,7 +94,7 @@ runner() { env -i "${settings[@]}" PATH="${PATH//"$BATS_LIBEXEC:"/}" SC_PREVIOUS
 	[[ $output == *'it passes; delete its line'* ]]
 }
 
-@test "a case is not repeated after its released copy, unless its file has changed" {
+@test "a case is not repeated after its released copy, unless it or the code around it has changed" {
 	release
 	run -0 runner --tier quick,long previous/cli cli
 	[[ ${lines[-1]} == '2 passed, 0 failed' ]]
@@ -102,10 +102,13 @@ runner() { env -i "${settings[@]}" PATH="${PATH//"$BATS_LIBEXEC:"/}" SC_PREVIOUS
 	[[ ${lines[-1]} == '2 passed, 0 failed' ]]
 	sed -i 's/= 1/= 2/' tests/cli/a.bats
 	run -1 runner previous/cli cli
-	[[ ${lines[-1]} == '3 passed, 1 failed' ]]
+	[[ ${lines[-1]} == '2 passed, 1 failed' ]]
+	echo 'setup() { false; }' >>tests/cli/a.bats
+	run -1 runner previous/cli cli
+	[[ ${lines[-1]} == '2 passed, 2 failed' ]]
 }
 
-@test "a released case is not repeated after its tier, unless its file or a helper has changed" {
+@test "a released case is not repeated after its tier, unless it or a helper has changed" {
 	echo 'load helper' >>tests/cli/a.bats
 	echo : >tests/cli/helper.bash
 	release
