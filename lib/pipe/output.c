@@ -22,6 +22,7 @@
  * under 18 bytes; then neighbours share a mark, which only makes the cursor follow a little
  * later. */
 #define MARKS (1u << 16)
+#define DIRECT_MIN_BYTES (64u << 10) /* shorter runs share a write */
 
 enum kind { PIPE, SOCKET, FILE_, TERMINAL, DEVICE };
 
@@ -41,6 +42,7 @@ struct sc_output {
 	uint64_t kept;     /* of a file: those written before it was deleted, if it was */
 	uint64_t settled;  /* those of them that were synced */
 	uint64_t taken_offset;
+	int direct_errnum; /* of put_direct; a second attempt might hide the loss */
 	bool finishing, backlogged, mid_line, has_synced;
 	struct mark *marks;
 	size_t first, count;
@@ -180,10 +182,43 @@ int sc_output_put(struct sc_output *o, struct sc_span line, uint64_t offset, str
 	return 0;
 }
 
+static void update_kept(struct sc_output *o)
+{
+	if (o->position > o->kept && !sc_append_is_lost(o->fd))
+		o->kept = o->position;
+}
+
+/*
+ * Writes LINES without copying them to the buffer, which is empty. After a short or failed write they are
+ * all buffered, so that the next flush continues, or reports the error and removes the partial line.
+ */
+static int put_direct(struct sc_output *o, struct sc_span lines, struct sc_err *err)
+{
+	ssize_t n;
+
+	/* Nothing may fail once a part is written. */
+	if (sc_bytes_reserve(&o->buf, lines.len) < 0)
+		return sc_output_put(o, lines, 0, err);
+	n = sc_sys_write(o->fd, lines.data, lines.len);
+	if (n < 0) {
+		o->direct_errnum = errno == EINTR || errno == EAGAIN ? 0 : errno;
+		n = 0;
+	}
+	o->position += (uint64_t)n;
+	if ((size_t)n < lines.len) {
+		(void)sc_bytes_put(&o->buf, lines.data, lines.len);
+		o->written = (size_t)n;
+	} else {
+		update_kept(o);
+	}
+	return 0;
+}
+
 int sc_output_put_run(struct sc_output *o, const struct sc_run *run, struct sc_err *err)
 {
 	struct sc_span rest = run->lines;
-	int rc = sc_output_put(o, rest, 0, err);
+	bool is_direct = !sc_output_polls(o) && !o->buf.len && rest.len >= DIRECT_MIN_BYTES;
+	int rc = is_direct ? put_direct(o, rest, err) : sc_output_put(o, rest, 0, err);
 
 	if (rc < 0)
 		return rc;
@@ -237,7 +272,8 @@ static int write_until(struct sc_output *o, size_t end, struct sc_err *err)
 
 int sc_output_flush(struct sc_output *o, struct sc_err *err)
 {
-	int rc = write_until(o, o->buf.len, err);
+	int rc = o->direct_errnum ? write_error(o, o->direct_errnum, err)
+				  : write_until(o, o->buf.len, err);
 
 	if (rc < 0 && o->kind == FILE_) {
 		size_t removed = sc_append_undo(o->fd, sc_span(o->buf.data, o->written));
@@ -245,8 +281,7 @@ int sc_output_flush(struct sc_output *o, struct sc_err *err)
 		o->written -= removed;
 		o->position -= removed;
 	}
-	if (o->position > o->kept && !sc_append_is_lost(o->fd))
-		o->kept = o->position;
+	update_kept(o);
 	if (rc >= 0)
 		o->backlogged = rc == 0;
 	if (rc <= 0)

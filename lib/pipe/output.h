@@ -40,7 +40,8 @@ int sc_output_put(struct sc_output *output, struct sc_span line, uint64_t offset
 /* The same without a copy: append whole lines to the buffer, then mark them. */
 struct sc_bytes *sc_output_buffer(struct sc_output *output);
 void sc_output_mark(struct sc_output *output, uint64_t offset);
-/* The lines of consecutive offsets. The caller marks the last. */
+/* The lines of consecutive offsets. The caller marks the last. They may be written at once, but
+ * only sc_output_flush reports a failure to write. */
 int sc_output_put_run(struct sc_output *output, const struct sc_run *run, struct sc_err *err);
 bool sc_output_full(const struct sc_output *output);
 /* Write what can be written without waiting: 1 all is out, 0 the reader is busy. */

@@ -5,6 +5,8 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
+#include <sys/mman.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -134,4 +136,69 @@ TEST(a_full_device_is_an_error)
 	CHECK_INT(sc_output_taken(o), 0);
 	sc_output_close(o);
 	close(fd);
+}
+
+enum { RUN_ROWS = 1000, ROW_BYTES = 100, RUN_BYTES = RUN_ROWS * ROW_BYTES };
+
+static void put_long_run(struct sc_output *o, uint64_t first)
+{
+	static char lines[RUN_BYTES];
+	const struct sc_run run = { .lines = sc_span(lines, sizeof(lines)),
+				    .first = first,
+				    .last = first + RUN_ROWS - 1,
+				    .rows = RUN_ROWS };
+
+	for (size_t i = 0; i < sizeof(lines); i++)
+		lines[i] = (i + 1) % ROW_BYTES ? 'x' : '\n';
+	CHECK_INT(sc_output_put_run(o, &run, NULL), 0);
+	sc_output_mark(o, run.last);
+}
+
+TEST(a_long_run_goes_straight_to_a_file_unless_a_line_waits)
+{
+	int fd = memfd_create("rows", 0);
+	struct sc_output *o = NULL;
+
+	CHECK_INT(sc_output_open(fd, "the file", &o, NULL), 0);
+	put_long_run(o, 1);
+	CHECK_INT(sc_output_put(o, SC_SPAN("y\n"), RUN_ROWS + 1, NULL), 0);
+	put_long_run(o, RUN_ROWS + 2);
+	CHECK_INT(lseek(fd, 0, SEEK_CUR), RUN_BYTES);
+	CHECK_INT(sc_output_flush(o, NULL), 1);
+	CHECK_INT(lseek(fd, 0, SEEK_CUR), 2 * RUN_BYTES + 2);
+	CHECK_INT(sc_output_taken(o), 0);
+	CHECK_INT(sc_output_settle(o, NULL), 0);
+	CHECK_INT(sc_output_taken(o), 2 * RUN_ROWS + 1);
+	sc_output_close(o);
+	close(fd);
+}
+
+TEST(a_long_run_that_does_not_fit_leaves_and_counts_whole_lines)
+{
+	static const rlim_t sizes[] = { 0, 50, 250, RUN_BYTES, RUN_BYTES + 250 };
+	struct rlimit limit;
+
+	signal(SIGXFSZ, SIG_IGN);
+	getrlimit(RLIMIT_FSIZE, &limit);
+	for (size_t i = 0; i < SC_COUNT(sizes); i++) {
+		uint64_t rows = sizes[i] / ROW_BYTES;
+		int fd = memfd_create("rows", 0), rc;
+		struct sc_output *o = NULL;
+		struct sc_err err;
+
+		CHECK_INT(sc_output_open(fd, "the file", &o, NULL), 0);
+		setrlimit(RLIMIT_FSIZE, &(struct rlimit){ sizes[i], limit.rlim_max });
+		put_long_run(o, 1);
+		put_long_run(o, RUN_ROWS + 1);
+		rc = sc_output_flush(o, &err);
+		setrlimit(RLIMIT_FSIZE, &limit);
+		CHECK_INT(rc, SC_E_IO);
+		CHECK_INT(err.errnum, EFBIG);
+		CHECK_INT(lseek(fd, 0, SEEK_END), rows * ROW_BYTES);
+		CHECK_INT(sc_output_settle(o, NULL), 0);
+		CHECK_INT(sc_output_taken(o), rows);
+		CHECK_INT(sc_output_unwritten(o) + rows, 2 * RUN_ROWS);
+		sc_output_close(o);
+		close(fd);
+	}
 }
