@@ -97,6 +97,26 @@ agree() { # ARGUMENT...
 	(($(stream .bytes_out) - sent > $(wc -c <want)))
 }
 
+bytes_sent() { # COMMAND...: nearly all of them go to libwebsockets
+	ASAN_OPTIONS=detect_leaks=0 strace -o calls -s0 -e trace=sendto "$@" >got
+	awk '{ sum += $NF } END { print sum }' calls
+}
+
+@test "blocks bypass libwebsockets in sc-sub, but not in a capture" {
+	local size
+
+	strace -o /dev/null true || skip 'needs strace'
+	sc-log create t
+	seq -f '"%0100.0f"' 30000 | sc-log append -q t
+	sc-log read t >want
+	size=$(wc -c <want)
+	serve server t
+	(($(bytes_sent sc-sub "$url/t" --from 1 --until-end) < size / 2))
+	cmp got want
+	# The greeting, and eight blocks of at least 128 KiB.
+	(($(bytes_sent sc-capture -q "$url/t?offset=1" --user-agent 'sc/0 blocks/1' --binary base64 --count 9) > 1024 * 1024))
+}
+
 @test "a finished replay leaves its turn for blocks to later ones" {
 	local sent
 

@@ -125,6 +125,7 @@ void sc_client_blocks_put(struct sc_client_blocks *b, struct sc_span message)
 	struct sc_span lines;
 	struct sc_err err;
 
+	sc_client_expect_blocks(b->pipe->client);
 	if (is_worth_queueing(b, message) && enqueue(b, message)) {
 		if (b->pending > MIN(b->taken, SC_CLIENT_BLOCKS_MAX - 1))
 			take_first(b);

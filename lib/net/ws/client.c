@@ -565,6 +565,12 @@ void sc_client_expect_silence(struct sc_client *c)
 		c->link->expects_silence = true;
 }
 
+void sc_client_expect_blocks(struct sc_client *c)
+{
+	if (c->o.product && c->link && c->link->ws)
+		sc_ws_expect_blocks(c->link->ws, SC_WS_BLOCK_MIN_BYTES);
+}
+
 void sc_client_abort(struct sc_client *c, const struct sc_err *cause)
 {
 	if (!c->link)

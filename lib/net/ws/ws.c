@@ -383,17 +383,37 @@ static void queue_pong(struct sc_ws *w)
 	sc_ws_queue(w, SC_FRAME_PING, frame);
 }
 
-void sc_ws_feed(struct sc_ws *w, struct sc_span input)
+/*
+ * lws gets only the first and the last byte of a block, as two fragments, so it still checks the order
+ * of frames, and begins and ends the message. The bytes between are queued without crossing the bridge.
+ * This and the next two functions return the rest of INPUT.
+ */
+static struct sc_span feed_block_edge(struct sc_ws *w, unsigned first_byte, struct sc_span input)
+{
+	const char fragment[] = { (char)first_byte, 1, input.data[0] };
+
+	parse(w, sc_span(fragment, sizeof(fragment)));
+	w->block_left--;
+	return sc_span_skip(input, 1);
+}
+
+static struct sc_span feed_block(struct sc_ws *w, struct sc_span input)
+{
+	size_t len = MIN(input.len, w->block_left - 1);
+
+	if (w->block_left == 1)
+		return feed_block_edge(w, SC_FRAME_FIN | SC_FRAME_MORE, input);
+	sc_ws_queue_piece(w, SC_FRAME_BINARY, false, false, sc_span(input.data, len));
+	w->block_left -= len;
+	return sc_span_skip(input, len);
+}
+
+/* Stops after the first byte of a block. */
+static struct sc_span feed_frames(struct sc_ws *w, struct sc_span input)
 {
 	struct sc_ws_plan plan;
-	size_t at = 0;
+	size_t at = 0, header_len;
 
-	if (w->ended || input.len == 0)
-		return;
-	if (!enter(w)) {
-		sc_ws_queue_fault(w, 1011, NULL);
-		return;
-	}
 	sc_ws_screen(w, input, &plan);
 	for (size_t i = 0; i < plan.ping_count; i++) {
 		parse(w, sc_span(input.data + at, plan.ping_ends[i] - at));
@@ -401,11 +421,28 @@ void sc_ws_feed(struct sc_ws *w, struct sc_span input)
 		at = plan.ping_ends[i];
 	}
 	parse(w, sc_span(input.data + at, plan.len - at));
-	leave(w);
 	if (plan.empty_pong)
 		sc_ws_queue(w, SC_FRAME_PONG, SC_SPAN(""));
 	if (plan.fault_code)
 		sc_ws_queue_fault(w, plan.fault_code, plan.fault_reason);
+	if (!plan.block)
+		return SC_SPAN("");
+	input = sc_span_skip(input, plan.len);
+	w->block_left = sc_frame_payload_len((const unsigned char *)input.data, &header_len);
+	return feed_block_edge(w, SC_FRAME_BINARY, sc_span_skip(input, header_len));
+}
+
+void sc_ws_feed(struct sc_ws *w, struct sc_span input)
+{
+	if (w->ended || input.len == 0)
+		return;
+	if (!enter(w)) {
+		sc_ws_queue_fault(w, 1011, NULL);
+		return;
+	}
+	while (input.len && !w->ended)
+		input = w->block_left ? feed_block(w, input) : feed_frames(w, input);
+	leave(w);
 }
 
 static struct sc_ws *connection_new(struct sc_ws_options options, bool client, int *socket)

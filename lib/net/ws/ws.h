@@ -14,8 +14,11 @@
 #include "base/err.h"
 #include "net/ws/frame.h"
 
-/* Of the Pings in one sc_ws_feed, this many get a Pong; the last Ping is always among them. */
+/* Of the Pings in one sc_ws_feed, this many get a Pong; the last Ping is always among them.
+ * The count restarts after a block. */
 #define SC_WS_PONGS_MAX 64
+/* For a smaller block, the system calls of sc_ws_expect_blocks cost more than they save. */
+#define SC_WS_BLOCK_MIN_BYTES 16384
 
 struct sc_ws;
 struct sc_ws_pool; /* the libwebsockets contexts of one server */
@@ -68,6 +71,9 @@ bool sc_ws_pending(const struct sc_ws *ws);    /* sc_ws_next would not return 0 
 bool sc_ws_in_binary_frame(const struct sc_ws *ws);
 bool sc_ws_close_seen(const struct sc_ws *ws); /* even if its event is still queued */
 
+/* For a client: from now on, the payload of a block may bypass libwebsockets, with the same events. A
+ * block is an uncompressed BINARY message in one frame, of at least MIN_BYTES, which is 2 or more. */
+void sc_ws_expect_blocks(struct sc_ws *ws, size_t min_bytes);
 /* The caller ignores messages: lowers their limit to MAX_BYTES and stops decompressing them. */
 void sc_ws_discard(struct sc_ws *ws, size_t max_bytes);
 size_t sc_ws_memory(const struct sc_ws *ws); /* bytes held for events and an incomplete message */

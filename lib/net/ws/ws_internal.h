@@ -27,6 +27,7 @@ struct sc_ws {
 	unsigned char frame[16];     /* the first bytes of the current frame */
 	uint64_t frame_at, frame_len; /* frame_len is 0 until the header is complete */
 	uint64_t message_len;        /* announced by the fragments so far */
+	size_t block_min_bytes;      /* 0 unless blocks are expected */
 
 	/* ws.c */
 	enum sc_ws_role role;
@@ -35,6 +36,7 @@ struct sc_ws {
 	int bridge;                  /* our end */
 	int *socket;                 /* with a shared bridge: the descriptor that lends its number */
 	bool established, received;
+	size_t block_left;           /* payload of the current block that is still to come */
 
 	/* ws_queue.c */
 	struct sc_bytes queue, partial;
@@ -53,6 +55,7 @@ struct sc_ws_plan {
 	size_t ping_ends[SC_WS_PONGS_MAX]; /* where it has a Pong to send */
 	size_t ping_count;
 	bool empty_pong;
+	bool block;                        /* at LEN are a block's valid header and some of its payload */
 	uint16_t fault_code;               /* the frame at LEN is refused */
 	const char *fault_reason;
 };

@@ -64,21 +64,40 @@ static void note_ping(struct sc_ws_plan *plan)
 	plan->ping_ends[plan->ping_count++] = plan->len;
 }
 
-/* Skips the valid, unfragmented messages that lie wholly in INPUT from AT on. They leave no state. */
-static size_t skip_messages(const struct sc_ws *w, struct sc_span input, size_t at)
+void sc_ws_expect_blocks(struct sc_ws *w, size_t min_bytes)
 {
+	w->block_min_bytes = min_bytes;
+}
+
+static bool is_block(const struct sc_ws *w, const unsigned char *header, uint64_t payload_len)
+{
+	return w->block_min_bytes && payload_len >= w->block_min_bytes &&
+	       header[0] == (SC_FRAME_FIN | SC_FRAME_BINARY);
+}
+
+/*
+ * Adds the valid, unfragmented messages that lie wholly in INPUT to PLAN, up to a block. They leave no
+ * state. A block that begins in the last few bytes of INPUT is parsed like any other frame.
+ */
+static void skip_messages(const struct sc_ws *w, struct sc_span input, struct sc_ws_plan *plan)
+{
+	size_t at = plan->len;
+
 	while (input.len - at >= sizeof(w->frame)) {
 		const unsigned char *header = (const unsigned char *)input.data + at;
 		size_t header_len;
 		uint64_t payload_len = sc_frame_payload_len(header, &header_len);
 
 		if (!(header[0] & SC_FRAME_FIN) || !is_first(header) ||
-		    payload_len > MIN(w->options.message_max_bytes, input.len - at - header_len) ||
+		    payload_len > w->options.message_max_bytes ||
 		    violation(w, header, header_len, payload_len))
+			break;
+		plan->block = is_block(w, header, payload_len);
+		if (plan->block || payload_len > input.len - at - header_len)
 			break;
 		at += header_len + payload_len;
 	}
-	return at;
+	plan->len = at;
 }
 
 void sc_ws_screen(struct sc_ws *w, struct sc_span input, struct sc_ws_plan *plan)
@@ -89,9 +108,9 @@ void sc_ws_screen(struct sc_ws *w, struct sc_span input, struct sc_ws_plan *plan
 		uint64_t payload_len;
 
 		if (!w->frame_at && !w->message_len)
-			plan->len = skip_messages(w, input, plan->len);
+			skip_messages(w, input, plan);
 		left = input.len - plan->len;
-		if (!left)
+		if (!left || plan->block)
 			return;
 		if (w->frame_at < sizeof(w->frame))
 			memcpy(w->frame + w->frame_at, input.data + plan->len,
@@ -125,7 +144,7 @@ void sc_ws_screen(struct sc_ws *w, struct sc_span input, struct sc_ws_plan *plan
 
 bool sc_ws_in_binary_frame(const struct sc_ws *w)
 {
-	return w->frame_at && kind_of(w) == SC_FRAME_BINARY;
+	return w->block_left || (w->frame_at && kind_of(w) == SC_FRAME_BINARY);
 }
 
 uint16_t sc_ws_screen_close_code(const struct sc_ws *w)

@@ -7,9 +7,15 @@
 #include <unistd.h>
 
 #include "base/file.h"
-#include "net/ws/ws.h"
+#include "net/ws/ws_internal.h"
 
-enum role { CLIENT, SERVER, PRIVATE_SERVER, ROLES }; /* SERVER uses the shared bridge */
+enum role {
+	CLIENT,
+	SERVER, /* uses the shared bridge */
+	PRIVATE_SERVER,
+	ROLES,
+	FALLBACK_CLIENT, /* uses the library's client-side parser, even where that fails the self-test */
+};
 
 struct endpoint {
 	struct sc_ws *ws;
@@ -36,14 +42,17 @@ static inline struct sc_span header_value(struct sc_bytes *text, const char *nam
 /* A client completes its handshake with a server of POOL. */
 static inline void endpoint_open(struct endpoint *e, struct sc_ws_pool *pool, enum role role, struct sc_ws_options options)
 {
-	bool server = role != CLIENT;
+	bool server = role == SERVER || role == PRIVATE_SERVER;
 	struct sc_bytes request = { .max = 1000 }, response = { .max = 1000 };
 	struct sc_span key = SC_SPAN("dGhlIHNhbXBsZSBub25jZQ==");
 	struct sc_ws *client = NULL;
 
 	*e = (struct endpoint){ .server = server, .log.max = SIZE_MAX / 2 };
 	if (!server) {
-		must(sc_ws_connect(options, &request, &client, NULL) == 0);
+		if (role == CLIENT)
+			must(sc_ws_connect(options, &request, &client, NULL) == 0);
+		else
+			must(sc_ws_connect_as(SC_WS_CLIENT, options, &request, &client, NULL) == 0);
 		key = header_value(&request, "Sec-WebSocket-Key: ");
 	}
 	must(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, e->sockets) == 0);
