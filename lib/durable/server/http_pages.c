@@ -168,6 +168,9 @@ static void put_face(struct sc_ds_http *http, struct sc_metrics *out)
 	sc_metrics_put(out, "connections_total", "Connections accepted.", net.accepted);
 	sc_metrics_put(out, "connections_refused_total", "Connections refused because of a limit.",
 		       net.rejected);
+	sc_metrics_put(out, "connections_shed_total",
+		       "TLS connections closed without a handshake, to shorten a long queue.",
+		       net.shed);
 	sc_metrics_put(out, "body_bytes", "Request bodies in memory.", atomic_load(&http->held));
 	sc_metrics_put(out, "answer_bytes", "Responses in memory.", atomic_load(&http->held_out));
 	sc_metrics_family(out, "live_reads", "Waiting readers.");

@@ -13,7 +13,9 @@
 #include "net/http/server/server_internal.h"
 
 enum {
-	TURN_ACCEPTS = 64,
+	SHORT_QUEUE = 128, /* connections that wait to be accepted */
+	MANY_CONNS = 2000,
+	TURN_SHEDS = 4096,
 	ACCEPT_PAUSE_MS = 100, /* when descriptors or memory have run out */
 	SPARE_FDS_MIN = 8,
 	SPARE_FDS_MAX = 128,
@@ -97,7 +99,6 @@ static void admit(struct sc_http_server *s, int fd, const struct sockaddr *addre
 {
 	struct sc_http_conn *c = sc_calloc(1, s->options.conn_bytes);
 
-	s->accepted++;
 	if (c)
 		c->fd = fd;
 	if (!c || (s->tls && sc_http_conn_start_tls(c, s->tls) < 0)) {
@@ -129,27 +130,77 @@ static void resume_accepting(void *arg)
 		sc_watch_set(s->listeners[i].watch, SC_READABLE);
 }
 
+static bool get_tcp_info(int fd, struct tcp_info *ret_info)
+{
+	socklen_t len = sizeof(*ret_info);
+
+	return getsockopt(fd, IPPROTO_TCP, TCP_INFO, ret_info, &len) == 0;
+}
+
+/*
+ * Once the queue holds more TLS handshakes than fit into a client's time limit, each is for a client
+ * that is about to give up, and nobody connects. Closing the oldest lets the others succeed. Not
+ * every client retries, so a short queue is always served.
+ */
+static bool should_shed(const struct sc_http_listener *l, int fd)
+{
+	struct tcp_info conn, queue;
+	bool gave_up, waited_long;
+
+	if (!l->server->tls || !get_tcp_info(fd, &conn))
+		return false;
+	gave_up = conn.tcpi_state != TCP_ESTABLISHED;
+	/* Nothing was sent yet, so this is the age of the connection. */
+	waited_long = conn.tcpi_last_data_sent > l->server->options.head_ms / 2;
+	if (!gave_up && !waited_long)
+		return false;
+	/* A listener reports the length of its queue in this field. */
+	return get_tcp_info(l->fd, &queue) && queue.tcpi_unacked > SHORT_QUEUE;
+}
+
+/* A turn of the loop may send to every connection, so more handshakes share that cost when there
+ * are many. With a slow key, a still larger batch would itself outlast the clients' time limit. */
+static size_t turn_accepts(const struct sc_http_server *s)
+{
+	return s->tls && s->counted > MANY_CONNS ? 2 * SC_HTTP_TURN_ACCEPTS : SC_HTTP_TURN_ACCEPTS;
+}
+
 static void on_listener(void *arg, int events)
 {
 	struct sc_http_listener *l = arg;
+	struct sc_http_server *s = l->server;
+	size_t accepts_left = turn_accepts(s), sheds_left = TURN_SHEDS;
 
 	(void)events;
-	for (int i = 0; i < TURN_ACCEPTS; i++) {
+	while (accepts_left > 0 && sheds_left > 0) {
 		struct sockaddr_storage address = { .ss_family = AF_UNIX };
 		socklen_t len = sizeof(address);
-		int fd = accept4(l->fd, (struct sockaddr *)&address, &len,
-				 SOCK_NONBLOCK | SOCK_CLOEXEC);
+		int fd;
 
-		if (fd >= 0) {
-			admit(l->server, fd, (struct sockaddr *)&address, len);
-		} else if (errno == EAGAIN) {
+		/* A queue in a worker's thread would be hidden from should_shed. */
+		if (s->tls && least_loaded(s)->new_count >= SC_HTTP_TURN_ACCEPTS) {
+			sc_watch_set(l->watch, 0); /* until `caught_up` */
 			return;
-		} else if (errno != EINTR && errno != ECONNABORTED) {
-			/* The listener stays readable, so an immediate retry would spin. */
-			l->server->accept_failures++;
-			sc_watch_set(l->watch, 0);
-			sc_timer_start(l->server->accept_timer, ACCEPT_PAUSE_MS);
+		}
+		fd = accept4(l->fd, (struct sockaddr *)&address, &len,
+			     SOCK_NONBLOCK | SOCK_CLOEXEC);
+		if (fd < 0) {
+			if (errno != EAGAIN && errno != EINTR && errno != ECONNABORTED) {
+				/* The listener stays readable, so an immediate retry would spin. */
+				s->accept_failures++;
+				sc_watch_set(l->watch, 0);
+				sc_timer_start(s->accept_timer, ACCEPT_PAUSE_MS);
+			}
 			return;
+		}
+		s->accepted++;
+		if (should_shed(l, fd)) {
+			s->shed++;
+			close(fd);
+			sheds_left--;
+		} else {
+			admit(s, fd, (struct sockaddr *)&address, len);
+			accepts_left--;
 		}
 	}
 }
@@ -216,6 +267,7 @@ void sc_http_server_free(struct sc_http_server *s)
 	for (size_t i = 0; i < s->worker_count; i++)
 		sc_http_worker_stop(&s->workers[i]);
 	sc_wake_free(s->emptied);
+	sc_wake_free(s->caught_up);
 	sc_timer_free(s->grace_timer);
 	sc_timer_free(s->accept_timer);
 	sc_timer_free(s->notify_timer);
@@ -316,6 +368,8 @@ int sc_http_server_new(struct sc_loop *loop, const struct sc_http_options *optio
 	if (rc == 0)
 		rc = sc_timer_new(loop, resume_accepting, s, &s->accept_timer, err);
 	if (rc == 0)
+		rc = sc_wake_new(loop, resume_accepting, s, &s->caught_up, err);
+	if (rc == 0)
 		rc = sc_timer_new(loop, on_grace_over, s, &s->grace_timer, err);
 	if (rc == 0)
 		rc = sc_wake_new(loop, on_worker_empty, s, &s->emptied, err);
@@ -362,6 +416,7 @@ void sc_http_server_stats(const struct sc_http_server *s, struct sc_http_stats *
 		.rejected = s->rejected,
 		.accept_failures = s->accept_failures,
 		.tls_failures = s->tls_failures,
+		.shed = s->shed,
 	};
 	for (size_t i = 0; i < s->worker_count; i++) {
 		ret_stats->bytes_in += s->workers[i].bytes_in;

@@ -70,6 +70,7 @@ struct sc_http_options {
 struct sc_http_stats {
 	uint64_t connections; /* now; the others are totals */
 	uint64_t accepted, rejected, accept_failures, tls_failures;
+	uint64_t shed; /* closed without a TLS handshake, to shorten a long queue */
 	uint64_t bytes_in, bytes_out; /* on the sockets */
 	uint64_t body_bytes;          /* of request bodies that were stored */
 };

@@ -20,6 +20,7 @@
 #include "net/http/server/peers.h"
 
 enum { SC_HTTP_READ_BYTES = 65536 };
+enum { SC_HTTP_TURN_ACCEPTS = 64 };
 enum sc_http_phase { SC_HTTP_SERVING, SC_HTTP_DRAINING, SC_HTTP_ABORTING, SC_HTTP_EXITING };
 
 TAILQ_HEAD(sc_http_conns, sc_http_conn);
@@ -32,6 +33,7 @@ struct sc_http_worker {
 	enum sc_http_phase phase; /* the server's, as last seen */
 	struct sc_http_conns conns;
 	atomic_size_t conn_count; /* including new ones in `woken` */
+	atomic_size_t new_count;  /* those new ones */
 	size_t peak_count;        /* since memory was last returned to the system */
 	_Atomic uint64_t bytes_in, bytes_out, body_bytes; /* see sc_http_count */
 	char *input;              /* SC_HTTP_READ_BYTES */
@@ -54,11 +56,12 @@ struct sc_http_server {
 	struct sc_http_listener *listeners;
 	size_t listener_count;
 	struct sc_timer *accept_timer;
+	struct sc_wake *caught_up;     /* a worker's new_count fell below SC_HTTP_TURN_ACCEPTS */
 	struct sc_timer *notify_timer; /* NULL without a service manager */
 	int fd_limit;
 	struct sc_peers peers;
 	atomic_size_t counted, uncounted, over_limit; /* connections */
-	_Atomic uint64_t accepted, rejected, accept_failures, tls_failures;
+	_Atomic uint64_t accepted, rejected, accept_failures, tls_failures, shed;
 
 	_Atomic enum sc_http_phase phase;
 	struct sc_timer *grace_timer;

@@ -219,6 +219,8 @@ static void attach(struct sc_http_conn *c)
 	struct sc_http_worker *w = c->worker;
 	const struct sc_http_options *o = &w->server->options;
 
+	if (w->new_count-- == SC_HTTP_TURN_ACCEPTS)
+		sc_wake_up(w->server->caught_up);
 	TAILQ_INSERT_HEAD(&w->conns, c, link);
 	if (w->conn_count > w->peak_count)
 		w->peak_count = w->conn_count;
@@ -246,6 +248,7 @@ void sc_http_worker_adopt(struct sc_http_worker *w, struct sc_http_conn *c)
 {
 	c->worker = w;
 	w->conn_count++;
+	w->new_count++;
 	if (w->has_thread)
 		sc_http_conn_wake(c);
 	else
