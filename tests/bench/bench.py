@@ -25,6 +25,7 @@ from arrow_output import bench_arrow
 from cluster import bench_cluster
 from durable import PARTS, PEER_NAMES, bench_durable
 from durable_ext4 import bench_durable_ext4
+from feed_latency import bench_feed_latency
 from feeds import bench_feeds
 from fill import bench_fill
 from books import bench_books
@@ -41,7 +42,7 @@ from search import bench_search
 from sql_pipe import bench_sql_pipe
 from standby import bench_standby
 from streams import bench_streams
-from subscribers import bench_idle, bench_sub
+from subscribers import bench_idle, bench_reconnect, bench_sub
 from s3_query import bench_s3_query
 from s3_replay import bench_s3_replay
 from tables import bench_fields, bench_infer, bench_rewrite, bench_table
@@ -113,7 +114,7 @@ class Bench:
                              stdout=subprocess.PIPE, check=True, timeout=120).stdout
         got = json.loads(out)
         if not got["frames_s"]:
-            sys.exit("bench: the subscribers of %s received nothing" % path)
+            sys.exit("bench: the subscribers of %s received nothing: %s" % (path, got))
         return got
 
 
@@ -569,11 +570,13 @@ BENCHES = {"fanout": bench_fanout, "lagging": bench_lagging, "bulk": bench_bulk,
            "fill": lambda b: bench_fill(b, record),
            "outages": lambda b: bench_outages(b, record),
            "sub": lambda b: bench_sub(b, record, missing), "idle": lambda b: bench_idle(b, record, missing),
+           "reconnect": lambda b: bench_reconnect(b, record, missing),
+           "feed_latency": lambda b: bench_feed_latency(b, record, missing),
            "arrow": lambda b: bench_arrow(b, record, missing),
            **pipeline_benches(record, missing)}
 # These take about 31 minutes on two 2 GHz cores.
 DEFAULT_GROUPS = ("capture", "split", "standby", "append", "bulk", "durable", "transfer", "search", "s3_replay", "fill",
-                  "outages", "questions", "streams")
+                  "outages", "questions", "streams", "feed_latency", "reconnect")
 
 
 def main():

@@ -82,7 +82,7 @@ def latency(create: Create) -> list[float]:
 
 
 def bench_latency(rounds: int, record: Report, sides: dict[str, Create]) -> None:
-    got = [{name: latency(create) for name, create in sides.items() if name != MINIMAL} for _ in range(rounds)]
+    got = [{name: latency(create) for name, create in sides.items()} for _ in range(rounds)]
     for i, percentile in enumerate(("p50", "p99")):
         compare(record, f"publisher to subscriber, {percentile} us", "us",
                 {name: [one[name][i] for one in got] for name in got[0]}, "less")

@@ -145,7 +145,7 @@ class Served(Stream):
         return got
 
     def latency(self) -> list[float]:
-        source = [self.b.tool("pubbench"), "--format", "pair", "--rate", str(LATENCY_RATE), "--msgs", str(LATENCY_ROWS)]
+        source = [self.b.tool("pubbench"), "--format", "trade", "--rate", str(LATENCY_RATE), "--msgs", str(LATENCY_ROWS)]
         got = self.subscribe(LATENCY_ROWS, "--latency", "--warmup", "1", "--pub", shlex.join(self.publisher(source, 10_000)))
         return [got["lat_us"]["p50"], got["lat_us"]["p99"]]
 

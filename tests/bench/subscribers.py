@@ -1,4 +1,5 @@
-"""The replay rate of sc-sub, and the memory of idle subscribers (rows of bench.py)."""
+"""The replay rate of sc-sub, the memory of idle subscribers, and a crowd that reconnects (rows of bench.py)."""
+import json
 import os
 import resource
 import shutil
@@ -11,6 +12,7 @@ from durable_peers import sub_command, wall_seconds
 from peer_programs import why_missing
 
 IDLE = 10_000
+SMALL_CROWD, LARGE_CROWD = 2_000, 9_000
 ROWS = 2_000_000
 PYTHON_ROWS = 200_000
 
@@ -84,11 +86,45 @@ def bench_sub(b, record, missing):
     record(what, "rows/s", ours, theirs, python, 1)
 
 
-def bench_idle(b, record, missing):
+def raise_file_limit():
     _, limit = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (limit, limit))
+    return limit
+
+
+def bench_idle(b, record, missing):
     what = "RssAnon per idle subscriber, KiB"
-    if limit < IDLE + 1000:
+    if (limit := raise_file_limit()) < IDLE + 1000:
         missing(what, "4 KiB", f"ulimit -Hn is {limit}")
         return
-    resource.setrlimit(resource.RLIMIT_NOFILE, (limit, limit))
     record(what, "KiB", [idle_kb(b) for _ in range(b.rounds)], [4], "4 KiB", 1, "less")
+
+
+def reconnect_ms(b, count, tls_options):
+    """The time until COUNT subscribers have joined a new server's live stream, divided by COUNT."""
+    log = b.path("live")
+    subprocess.run([b.prog("sc-log"), "-q", "create", log], check=True)
+    feeder = b.spawn(["sh", "-c", '"$0" --rate 50 --secs 600 --format tick --json /dev/null | "$1" append --quiet "$2"',
+                      b.tool("pubbench"), b.prog("sc-log"), log])
+    server, port = b.serve("--ping", "none", *tls_options, log)  # crowdbench sends no Pong
+    got = json.loads(subprocess.check_output([b.tool("crowdbench"), str(port), "/live", str(count)], timeout=500))
+    if feeder.poll() is not None:
+        sys.exit("bench: the stream did not stay live")
+    for child in (feeder, server):
+        b.stop(child)
+    shutil.rmtree(log)
+    print(f"({count:,} subscribers: {got['secs']:.1f} s, {got['attempts']:,} attempts, {got['timeouts']:,} timed out)")
+    return got["secs"] * 1000 / count
+
+
+def bench_reconnect(b, record, missing):
+    what, against = f"{LARGE_CROWD:,} TLS reconnects on a live stream, ms each", f"{SMALL_CROWD:,} reconnects"
+    if (limit := raise_file_limit()) < LARGE_CROWD + 1000:
+        missing(what, against, f"ulimit -Hn is {limit}")
+        return
+    cert, key = b.path("cert.pem"), b.path("key.pem")
+    subprocess.run(["openssl", "req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=localhost",
+                    "-out", cert, "-keyout", key], check=True, capture_output=True)
+    rounds = [[reconnect_ms(b, count, ["--cert", cert, "--key", key]) for count in (LARGE_CROWD, SMALL_CROWD)]
+              for _ in range(b.rounds)]
+    record(what, "ms", *zip(*rounds, strict=True), against, 2, "less")
