@@ -102,7 +102,7 @@ def bench_stored(rounds: int, record: Report, sides: dict[str, Create], compress
         got = [{name: stream.replay() for name, stream in streams.items()} for _ in range(rounds)]
         form = "sealed" if compressed else "in journals"
         compare(record, f"replay, {form}, rows/s", "rows/s", {name: [one[name] for one in got] for name in streams}, "more",
-                1.6 if compressed else 1.0)
+                1.65 if compressed else 1.2)
         compare(record, f"bytes on disk per row, {form}", "B",
                 {name: [stream.disk_bytes() / stream.replay_rows] for name, stream in streams.items() if name != MINIMAL},
                 "less", 0.85 if compressed else None)

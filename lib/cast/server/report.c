@@ -245,6 +245,9 @@ int sc_report_metrics(void *arg, struct sc_bytes *out)
 	sc_metrics_put(&m, "opened_total", "WebSockets and event streams opened.", s.opened);
 	sc_metrics_put(&m, "refused_limit_total",
 		       "Connections refused because of a connection limit.", s.refused_limit);
+	sc_metrics_put(&m, "connections_shed_total",
+		       "TLS connections closed without a handshake, to shorten a long queue.",
+		       s.shed);
 	sc_metrics_put(&m, "refused_auth_total",
 		       "Requests refused with 401 or 403 for lack of permission.", s.refused_auth);
 	sc_metrics_put(&m, "refused_origin_total",

@@ -88,6 +88,9 @@ static void put_server(struct sc_metrics *m, const struct sc_daemon *d)
 	sc_metrics_put(m, "refused_path_total", "requests refused, no endpoint.", d->refused_path);
 	sc_metrics_put(m, "refused_limit_total", "requests refused, a limit was reached.",
 		       s.refused_limit + d->refused_full);
+	sc_metrics_put(m, "connections_shed_total",
+		       "TLS connections closed without a handshake, to shorten a long queue.",
+		       s.shed);
 	sc_metrics_put(m, "keepalive_drops_total", "connections dropped, silent too long.",
 		       s.keepalive_drops);
 	sc_metrics_put(m, "connection_memory_bytes",

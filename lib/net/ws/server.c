@@ -252,6 +252,7 @@ void sc_server_stats(const struct sc_server *s, struct sc_server_stats *ret)
 	ret->refused_limit += http.rejected;
 	ret->accept_failures = http.accept_failures;
 	ret->tls_failures = http.tls_failures;
+	ret->shed = http.shed;
 	ret->bytes_in = http.bytes_in;
 	ret->bytes_out = http.bytes_out;
 }
