@@ -11,6 +11,7 @@
 
 #define SC_EDIT_UNKNOWN "sc_no_such_name"
 #define SC_EDIT_COMPARISONS "< <= = == >= > <> !="
+#define SC_EDIT_QUERY_STARTS "SELECT FROM WITH VALUES TABLE PIVOT UNPIVOT DESCRIBE SUMMARIZE"
 #define SC_EDIT_SET_OPERATORS "UNION INTERSECT EXCEPT"
 
 enum sc_clause {
@@ -66,7 +67,7 @@ struct sc_edit {
 #define SC_EDIT_EACH_IN_SCRIPT(e, at) for (size_t at = 1; (at) + 1 < (e)->count; (at)++)
 
 /* edit_parse.c */
-int sc_edit_open(struct sc_edit *e, struct sc_sql *sql, struct sc_err *err);
+int sc_edit_open(struct sc_edit *e, struct sc_sql *sql, const char *script, struct sc_err *err);
 void sc_edit_close(struct sc_edit *e);
 bool sc_edit_next_statement(struct sc_edit *e);
 /* Whether the token is one of the keywords or symbols in WORDS, which spaces separate. AT may be

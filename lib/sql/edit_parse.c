@@ -4,7 +4,6 @@
 #include "base/sys.h"
 #include "sql/edit.h"
 
-#define QUERY_STARTS "SELECT FROM WITH VALUES TABLE PIVOT UNPIVOT DESCRIBE SUMMARIZE"
 #define BEFORE_EXPRESSIONS \
 	"SELECT DISTINCT ALL FROM JOIN LATERAL ON USING WHERE BY HAVING QUALIFY LIMIT OFFSET " \
 	"RETURNING SET AND OR NOT CASE WHEN THEN ELSE BETWEEN SYMMETRIC IN LIKE ILIKE GLOB " \
@@ -154,9 +153,9 @@ struct sc_span sc_edit_span(const struct sc_edit *e, size_t first, size_t last)
 	return sc_span(start, (size_t)(e->tokens[last].text.end - start));
 }
 
-static int read_tokens(struct sc_edit *e)
+static int read_tokens(struct sc_edit *e, const char *script)
 {
-	struct sc_sql_token token = { .end = e->sql->script };
+	struct sc_sql_token token = { .end = script };
 	size_t capacity = 0, open = 0, depth = 0;
 
 	for (size_t at = 0; at < 2 || e->tokens[at - 1].text.kind; at++) {
@@ -190,7 +189,7 @@ static void find_queries(struct sc_edit *e)
 						    SC_EDIT_SET_OPERATORS " ORDER LIMIT )");
 
 		e->tokens[at].opens_query = e->tokens[at].pair && sc_edit_is(e, at, "(") &&
-					    (sc_edit_is(e, at + 1, QUERY_STARTS) ||
+					    (sc_edit_is(e, at + 1, SC_EDIT_QUERY_STARTS) ||
 					     begins_with_query);
 	}
 }
@@ -249,10 +248,10 @@ static void find_clauses(struct sc_edit *e)
 	}
 }
 
-int sc_edit_open(struct sc_edit *e, struct sc_sql *sql, struct sc_err *err)
+int sc_edit_open(struct sc_edit *e, struct sc_sql *sql, const char *script, struct sc_err *err)
 {
 	*e = (struct sc_edit){ .sql = sql, .zoneless.max = SIZE_MAX / 2, .err = err };
-	e->rc = read_tokens(e);
+	e->rc = read_tokens(e, script);
 	if (e->rc == 0) {
 		find_queries(e);
 		find_clauses(e);

@@ -76,7 +76,7 @@ void sc_sql_keys_put_field(const struct sc_sql_view *view, const struct sc_icebe
 			   const char *value, struct sc_db_text *text);
 /* Renames the columns of the files that the statement itself reads. */
 void sc_sql_keys_rename_files(struct sc_edit *e);
-/* Gives the file of a COPY statement the names that the user knows. */
+/* Gives the file of a COPY statement the names that the user knows, and warns of generated ones. */
 void sc_sql_keys_restore_in_copy(struct sc_edit *e);
 
 /* keys_edit.c: the first change of a statement, and the correction once it is otherwise valid. */

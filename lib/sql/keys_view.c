@@ -454,15 +454,20 @@ static void rename_view(struct sc_edit *e, struct sc_sql_view *view, struct rena
 	snprintf(view->moved_to, sizeof(view->moved_to), "sc_view_%td", view - e->sql->views + 1);
 	sc_db_putf(&text, "ALTER VIEW ");
 	sc_db_put_name(&text, view->name);
-	sc_db_putf(&text, " RENAME TO %s; CREATE VIEW ", view->moved_to);
+	sc_db_putf(&text, " RENAME TO %s", view->moved_to);
+	if (e->rc == 0)
+		e->rc = sc_db_run_text(e->sql->db, &text, SC_SQL_TRIED, NULL, e->err);
+	sc_db_putf(&text, "CREATE OR REPLACE VIEW ");
 	sc_db_put_name(&text, key ? sc_sql_keys_name(e->sql->keys, key, 0, buffer) : view->name);
 	sc_db_putf(&text, " AS SELECT ");
 	put_members(r, NULL, row, &text);
 	sc_db_putf(&text, "FROM %s", view->moved_to);
 	put_column_list(row, &text);
+	if (text.failed || !sc_bytes_str(&text.bytes))
+		sc_edit_nomem(e);
 	if (e->rc == 0)
-		e->rc = sc_db_run_text(e->sql->db, &text, SC_SQL_TRIED, NULL, e->err);
-	sc_bytes_done(&text.bytes);
+		e->rc = sc_db_run(e->sql->db, text.bytes.data, SC_SQL_TRIED, NULL, e->err);
+	view->renaming = text.bytes;
 	free_row(row);
 }
 
@@ -536,18 +541,34 @@ static void restore_in_option(struct sc_edit *e, struct sc_edit_token *t, struct
 	t->replacement = name.bytes.len ? sc_edit_keep(e, &name) : NULL;
 }
 
+/* As for a printed result. Consumes the types of ROW. */
+static void warn_about_names(struct sc_edit *e, struct row row)
+{
+	for (size_t i = 0; i < row.count; i++) {
+		struct sc_bytes label = SC_DB_TEXT.bytes;
+
+		if (sc_sql_label(e->sql, row.members[i].name, &label) < 0)
+			sc_edit_nomem(e);
+		sc_bytes_done(&label);
+		sc_sql_warn_about_members(e->sql, row.members[i].type);
+		row.members[i].type = NULL;
+	}
+}
+
 void sc_sql_keys_restore_in_copy(struct sc_edit *e)
 {
 	size_t first = e->first + 1, to = first;
 	struct row row;
 
-	if (!e->sql->keys->internal || !sc_edit_is(e, e->first, "COPY"))
+	if (!e->sql->keys->count || !sc_edit_is(e, e->first, "COPY"))
 		return;
 	while (to < e->end && !sc_edit_is(e, to, "TO FROM"))
 		to = sc_edit_skip(e, to);
 	if (!sc_edit_is(e, to, "TO"))
 		return;
 	row = read_table(e, first, to);
+	if (!e->sql->keys->internal)
+		goto out;
 	if (row.count)
 		wrap_table(e, first, to - 1, row, (struct renamer){ .sql = e->sql });
 	else if (sc_edit_binds(e))
@@ -557,5 +578,7 @@ void sc_sql_keys_restore_in_copy(struct sc_edit *e)
 	for (size_t at = to; at < e->end; at++)
 		if (e->tokens[at].key && e->tokens[at].replacement)
 			restore_in_option(e, &e->tokens[at], row);
+out:
+	warn_about_names(e, row);
 	free_row(row);
 }

@@ -7,8 +7,6 @@
 #include "base/sys.h"
 #include "sql/keys.h"
 
-#define STATEMENT_MAX (16U << 10) /* the work on a tree grows faster than its size */
-
 static int highest_id(const struct sc_iceberg_field *fields, size_t count)
 {
 	int highest = 0;
@@ -145,9 +143,12 @@ static bool plan(struct sc_sql_view *view)
 	/* A remote scan counts the rows of segments, to resume in a file. */
 	if (narrow->required.len && !view->remote)
 		sc_span_copy(view->rows.required, sizeof(view->rows.required), narrow->required);
-	narrow->filter = format_filter(view);
-	if (!narrow->whole_rows)
-		omit_members(view);
+	/* These two change the plan, which can then fail and need an attempt with the full view. */
+	if (!view->sql->current.unrepeatable) {
+		narrow->filter = format_filter(view);
+		if (!narrow->whole_rows)
+			omit_members(view);
+	}
 	return narrow->omits_members || narrow->filter || view->rows.required[0] ||
 	       narrow->from > view->from || narrow->end < view->end;
 }
@@ -179,6 +180,8 @@ static bool may_gain(const struct sc_sql *sql, struct sc_span statement)
 	bool may_have_range = sc_sql_contains(statement, "where") &&
 			      sc_sql_contains(statement, SC_COLUMNS_OFFSET " " SC_COLUMNS_TIME);
 
+	for (size_t i = 0; i < sql->current.table_count; i++)
+		may_have_range |= sql->current.tables[i].definition != NULL;
 	for (const struct sc_sql_view *v = sql->views; v < sql->views + sql->options->input_count;
 	     v++)
 		for (size_t i = 0; v->columns && i < v->columns->count; i++)
@@ -187,37 +190,67 @@ static bool may_gain(const struct sc_sql *sql, struct sc_span statement)
 	return false;
 }
 
-bool sc_narrow_begin(struct sc_sql *sql, const char *statement)
+bool sc_narrow_begin(struct sc_sql *sql)
 {
-	struct sc_sql_token first = sc_sql_token(statement);
+	const char *query = sql->current.query;
 	bool changed = false;
 	struct sc_json root;
 	char *tree;
 
 	/* DuckDB 1 has another tree. */
-	if (sc_duckdb_is_version_1() || strlen(statement) > STATEMENT_MAX ||
-	    !may_gain(sql, sc_span_str(statement)))
+	if (sc_duckdb_is_version_1() || !query || !may_gain(sql, sc_span_str(query)))
 		return false;
-	while (sc_sql_token_is(first, "EXPLAIN ANALYZE"))
-		first = sc_sql_token(first.end);
-	tree = sc_tree_parse(sql->db, first.start, &root);
+	tree = sc_statement_parse(sql, &root);
 	/* The transaction also gives now() the same value in a bound and in the statement. */
 	if (tree && sc_db_run(sql->db, "BEGIN", SC_SQL_TRIED, NULL, NULL) == 0) {
 		changed = replace_views(sql, root);
 		if (!changed)
-			sc_narrow_end(sql, NULL); /* it fails only if the run is cancelled */
+			sc_narrow_end(sql, false, NULL); /* it fails only if the run is cancelled */
 	}
 	free(tree);
 	return changed;
 }
 
-int sc_narrow_end(struct sc_sql *sql, struct sc_err *err)
+static int restore(struct sc_sql_view *view, struct sc_err *err)
 {
-	/* This first waits for the scans, which use the pruned columns. */
-	int rc = sc_db_run(sql->db, "ROLLBACK", SC_SQL_TRIED, NULL, err);
-	int cancelled = rc < 0 ? sc_sql_cancelled(sql, err) : 0;
+	int rc = sc_sql_view_recreate(view, err);
 
-	for (size_t i = 0; i < sql->options->input_count; i++)
+	if (rc == 0 && view->renaming.len)
+		rc = sc_db_run(view->sql->db, view->renaming.data, SC_SQL_TRIED, NULL, err);
+	return rc;
+}
+
+/* The catalog shows a view with the columns of its last use, even after ROLLBACK. */
+static void rebind_script_views(struct sc_sql *sql)
+{
+	for (size_t i = 0; i < sql->current.table_count; i++) {
+		struct sc_db_text text = SC_DB_TEXT;
+		duckdb_prepared_statement use;
+
+		if (!sql->current.tables[i].in_tree)
+			continue;
+		sc_db_putf(&text, "FROM ");
+		sc_db_put_name(&text, sql->current.tables[i].name);
+		use = sc_db_prepare_text(sc_db_connection(sql->db), &text);
+		sc_duckdb.destroy_prepare(&use);
+	}
+}
+
+int sc_narrow_end(struct sc_sql *sql, bool succeeded, struct sc_err *err)
+{
+	const bool commits = succeeded && sql->current.stores_rows;
+	/* This first waits for the scans, which use the pruned columns. */
+	int rc = sc_db_run(sql->db, commits ? "COMMIT" : "ROLLBACK", SC_SQL_TRIED, NULL, err);
+	int cancelled;
+
+	for (size_t i = 0; i < sql->options->input_count; i++) {
+		const bool stays_narrow = commits && sql->views[i].narrow;
+
 		detach(&sql->views[i]);
+		if (rc == 0 && stays_narrow)
+			rc = restore(&sql->views[i], err);
+	}
+	rebind_script_views(sql);
+	cancelled = rc < 0 ? sc_sql_cancelled(sql, err) : 0;
 	return cancelled ? cancelled : rc;
 }

@@ -1,5 +1,5 @@
 /*
- * sql/narrow.h: views that have only the fields and rows that one SELECT statement can use.
+ * sql/narrow.h: views that have only the fields and rows that one statement can use.
  *
  * DuckDB reads a whole struct below a UNION or a cast, and passes no filter to a table function.
  * After a statement has been rewritten and bound with the full views, they are therefore replaced
@@ -23,6 +23,7 @@ struct sc_narrow {
 	struct sc_columns pruned; /* the same, without the unused members of structs */
 	enum sc_need *needs;      /* by the id of a field */
 	size_t references;
+	unsigned stars_followed;
 	bool whole_rows;    /* it may use fields that it does not name */
 	bool omits_members; /* the view has the pruned columns */
 	uint64_t from, end; /* it uses no row outside */
@@ -34,16 +35,17 @@ struct sc_narrow {
 	uint64_t full_segment_offsets;
 };
 
-/* One occurrence of a view in a FROM clause. */
+/* One occurrence of a view in a FROM clause, or of a query that passes its columns on with a star. */
 struct sc_narrow_reference {
 	struct sc_sql_view *view;
-	struct sc_json root, select, table;
+	struct sc_json root, select, table; /* `select` may also be a PIVOT */
+	const struct sc_narrow_reference *source; /* the one in that query, or NULL */
 	char alias[SC_TREE_NAME_SIZE];
 };
 
 /* narrow.c: returns whether any view has changed. If so, call sc_narrow_end after the statement. */
-bool sc_narrow_begin(struct sc_sql *sql, const char *statement);
-int sc_narrow_end(struct sc_sql *sql, struct sc_err *err);
+bool sc_narrow_begin(struct sc_sql *sql);
+int sc_narrow_end(struct sc_sql *sql, bool succeeded, struct sc_err *err);
 void sc_narrow_free_retired(struct sc_sql_view *view);
 
 /* narrow_needs.c: fills the `narrow` of each log's view. False if the full views must stay. */
@@ -51,6 +53,11 @@ bool sc_narrow_find_needs(struct sc_sql *sql, struct sc_json root);
 /* The member of PARENT, or without one the column, that rewritten statements call NAME; or NULL. */
 const struct sc_iceberg_field *sc_narrow_find_field(const struct sc_sql_view *view,
 						    const struct sc_iceberg_field *parent, const char *name);
+
+/* narrow_star.c: whether SELECT begins with a star that only passes on the columns of its one table. */
+bool sc_narrow_passes_columns(const struct sc_sql_view *view, struct sc_json select);
+/* For such a SELECT: whether its result is exactly the rows that its WHERE accepts. */
+bool sc_narrow_passes_rows(struct sc_json select);
 
 /* narrow_where.c: extends the view's range and conditions by the rows that REFERENCE uses. */
 void sc_narrow_add_rows(const struct sc_narrow_reference *reference);

@@ -71,11 +71,10 @@ static const struct sc_iceberg_field *resolve(const struct sc_narrow_reference *
 /* A word such as current_date is a column if there is one, which an outer query could supply. */
 static bool is_clock(const struct sc_narrow_reference *r, struct sc_json column)
 {
-	struct sc_json statements = sc_tree_get(r->root, "statements"), statement;
+	struct sc_json statement = sc_tree_first(r->root, "statements");
 	struct sc_tree_path path;
 	const char *name = path.names[0];
 
-	sc_json_items(&statements, &statement, 1);
 	return sc_tree_get(statement, "node").text.data == r->select.text.data &&
 	       sc_tree_read_path(sc_tree_get(column, "column_names"), &path) && path.count == 1 &&
 	       (!strcasecmp(name, "current_date") || !strcasecmp(name, "current_timestamp")) &&
@@ -314,23 +313,41 @@ static struct sc_span find_required(const struct sc_narrow_reference *r, struct 
 	return required;
 }
 
-void sc_narrow_add_rows(const struct sc_narrow_reference *r)
+/* A join or a sample comes before WHERE, and may depend on the rows that it rejects. */
+static bool filters_view(const struct sc_narrow_reference *r)
 {
-	struct sc_narrow *narrow = r->view->narrow;
-	struct sc_json where = sc_tree_get(r->select, "where_clause");
-	struct range range = { r->view->from, r->view->end };
-	/* A join or a sample comes before WHERE, and may depend on the rows that it rejects. */
-	bool filters_view = sc_tree_get(r->select, "from_table").text.data == r->table.text.data &&
-			    !sc_tree_has(r->select, "sample") && !sc_tree_has(r->table, "sample");
+	if (r->source && !(sc_narrow_passes_rows(r->source->select) && filters_view(r->source)))
+		return false;
+	return sc_tree_get(r->select, "from_table").text.data == r->table.text.data &&
+	       !sc_tree_has(r->select, "sample") && !sc_tree_has(r->table, "sample") &&
+	       !sc_tree_has(r->table, "column_name_alias");
+}
 
-	if (filters_view)
+void sc_narrow_add_rows(const struct sc_narrow_reference *reference)
+{
+	struct sc_narrow *narrow = reference->view->narrow;
+	struct range range = { reference->view->from, reference->view->end };
+	struct sc_span required = SC_SPAN("");
+	bool has_condition = false;
+
+	sc_db_putf(&narrow->conditions, "%s", narrow->references ? "," : "");
+	for (const struct sc_narrow_reference *r = reference; r; r = r->source) {
+		struct sc_json where = sc_tree_get(r->select, "where_clause");
+		size_t start = narrow->conditions.bytes.len;
+
+		if (!filters_view(r))
+			continue;
 		range = find_range(&(struct search){ .reference = r }, where, range);
+		required = longer(required, find_required(r, where));
+		if (!has_condition && put_condition(r, where, &narrow->conditions))
+			has_condition = true;
+		else
+			narrow->conditions.bytes.len = start;
+	}
 	range = unite(range, (struct range){ narrow->from, narrow->end });
 	narrow->from = range.from;
 	narrow->end = range.end;
-	narrow->required = filters_view && !narrow->references ? find_required(r, where)
-							       : SC_SPAN("");
-	sc_db_putf(&narrow->conditions, "%s", narrow->references ? "," : "");
-	if (!filters_view || !put_condition(r, where, &narrow->conditions))
-		narrow->unconditional = true;
+	narrow->unconditional |= !has_condition;
+	narrow->required = narrow->references ? SC_SPAN("") : required;
+	narrow->references++;
 }

@@ -33,10 +33,30 @@ static bool is_type(const struct sc_edit *e, size_t at)
 	       e->tokens[at + 1].text.kind == SC_SQL_STRING;
 }
 
+/* Whether --last would give the same rows: nothing filters, joins or aggregates them first. */
+static bool wants_newest(const struct sc_edit *e)
+{
+	size_t from = sc_edit_find_clause(e, e->first, e->end, "FROM");
+	size_t order = sc_edit_find_clause(e, from, e->end, "ORDER");
+
+	SC_EDIT_EACH(e, at)
+	{
+		if (e->tokens[at].opens_query ||
+		    sc_edit_is(e, at, "WHERE GROUP DISTINCT OVER OFFSET " SC_EDIT_SET_OPERATORS))
+			return false;
+	}
+	return sc_edit_is(e, order + 3, "DESC") && sc_edit_is(e, order + 4, "LIMIT") &&
+	       sc_edit_is_name(e, order + 2,
+			       "sc_time sc_offset " SC_COLUMNS_TIME " " SC_COLUMNS_OFFSET) &&
+	       sc_edit_is_name(e, from + 1, e->sql->views->name) &&
+	       e->tokens[from + 2].opens_clause;
+}
+
 static void read_words(struct sc_edit *e)
 {
 	struct sc_err warning;
 
+	e->sql->wants_newest = wants_newest(e);
 	e->sql->filters_time = false;
 	for (size_t at = e->first; at < e->end; at++) {
 		e->sql->filters_time |= e->tokens[at].clause == SC_CLAUSE_WHERE &&
@@ -94,7 +114,7 @@ int sc_sql_rewrite_each(struct sc_sql *sql, sc_sql_runner *check, sc_sql_runner 
 {
 	struct sc_edit e;
 
-	if (sc_edit_open(&e, sql, err) == 0)
+	if (sc_edit_open(&e, sql, sql->script, err) == 0)
 		sc_sql_keys_plan(&e);
 	if (e.rc == 0)
 		check_syntax(&e, check);

@@ -79,6 +79,18 @@ static int parse(struct sc_sql *sql, const char *query, duckdb_extracted_stateme
 	return 0;
 }
 
+/* The caller destroys *OUT, also after a failure. */
+static int prepare(struct sc_sql *sql, duckdb_extracted_statements statements, int index,
+		   duckdb_prepared_statement *out, struct sc_err *err)
+{
+	int rc = sc_sql_cancelled(sql, err);
+
+	if (rc == 0 && sc_duckdb.prepare_extracted_statement(sc_db_connection(sql->db), statements,
+							     (idx_t)index, out))
+		rc = sc_sql_fail(sql, sc_duckdb.prepare_error(*out), err);
+	return rc;
+}
+
 static int execute(struct sc_sql *sql, duckdb_prepared_statement statement, struct sc_err *err)
 {
 	duckdb_statement_type type = sc_duckdb.prepared_statement_type(statement);
@@ -125,10 +137,21 @@ static int add_verified(struct sc_sql *sql, struct sc_err *err)
 			continue;
 		rc = v->narrow ? sc_sql_parts_verify(v, v->narrow->from, v->narrow->end, err)
 			       : sc_sql_parts_verify(v, v->from, v->end, err);
-		if (rc == 0 && sc_sql_view_create(v, NULL) < 0)
-			rc = sc_sql_view_define(v, err); /* which looks for corrupt files */
+		if (rc == 0)
+			rc = sc_sql_view_recreate(v, err);
 	}
 	return rc;
+}
+
+static bool may_name_view(const struct sc_sql *sql, struct sc_sql_token token)
+{
+	const struct sc_statement_table *table = sc_statement_find_table(&sql->current,
+									 token.inner);
+
+	for (size_t i = 0; i < sql->options->input_count; i++)
+		if (sc_sql_same_name(token.inner, sc_span_str(sql->views[i].name)))
+			return true;
+	return (table && table->definition) || sc_sql_token_is(token, "query query_table");
 }
 
 /* A wrong answer costs only time, since segments replace the unverified files. */
@@ -136,50 +159,76 @@ static bool reads_no_rows(const struct sc_sql *sql, const char *text)
 {
 	struct sc_sql_token first = sc_sql_token(text);
 
-	if (sc_sql_token_is(first, "DESCRIBE SHOW"))
+	if (sc_sql_token_is(first, "DESCRIBE SHOW DROP") || sql->current.defines_view)
 		return true;
 	for (struct sc_sql_token t = first; t.kind; t = sc_sql_token(t.end))
-		for (size_t i = 0; i < sql->options->input_count; i++)
-			if (sc_sql_same_name(t.inner, sc_span_str(sql->views[i].name)) ||
-			    sc_sql_token_is(t, "query query_table"))
-				return false;
-	return sc_sql_token_is(first, "SELECT FROM WITH SET");
+		if (may_name_view(sql, t))
+			return false;
+	return !sql->current.has_own_state || sc_sql_token_is(first, "SELECT FROM WITH SET");
 }
 
-/* On a terminal, if a condition on the time spares no segment. */
-static void suggest_since(struct sc_sql *sql, const char *text)
+/* On a terminal, if a condition on the time or a limit to the newest rows spares no segment. */
+static void suggest_selection(struct sc_sql *sql, const char *text)
 {
 	const struct sc_sql_view *v = sql->views;
+	const bool lacks_last = sql->wants_newest && !sql->options->rows.last;
 	struct sc_err warning;
 
-	if (!sql->filters_time || sql->progress.fd < 0 || sql->options->input_count > 1 ||
-	    sql->options->rows.range.since_given || v->segment_offsets < SLOW_SCAN_OFFSETS ||
-	    v->segment_offsets < v->end - v->from || (text && reads_no_rows(sql, text)))
+	if (!(sql->filters_time || lacks_last) || sql->progress.fd < 0 ||
+	    sql->options->input_count > 1 || sql->options->rows.range.since_given ||
+	    v->segment_offsets < SLOW_SCAN_OFFSETS || v->segment_offsets < v->end - v->from ||
+	    (text && reads_no_rows(sql, text)))
 		return;
-	sql->filters_time = false; /* the statement may be tried again */
-	sc_err_set(&warning, SC_E_CONFIG, "reading every segment",
-		   "the condition on the time does not limit the scan");
-	sc_err_next(&warning, "use --since and --until to read less");
+	sql->filters_time = sql->wants_newest = false; /* the statement may be tried again */
+	sc_err_set(&warning, SC_E_CONFIG, "reading every segment", "%s does not limit the scan",
+		   lacks_last ? "ORDER BY with LIMIT" : "the condition on the time");
+	sc_err_next(&warning, "use %s",
+		    lacks_last ? "--last N to read only the newest N rows"
+			       : "--since and --until to read less");
 	sc_sql_warn(sql, &warning);
 }
 
-/* Runs *STATEMENT after sc_narrow_begin. Returns 1 if it must run again with the full views. */
+/* Runs the several statements into which DuckDB expands TEXT, as for PIVOT. */
+static int execute_expanded(struct sc_sql *sql, const char *text, struct sc_err *err)
+{
+	duckdb_extracted_statements statements = NULL;
+	int count = parse(sql, text, &statements, err);
+	int rc = count < 0 ? count : sc_sql_remote_plan(sql, NULL, err);
+
+	for (int i = 0; rc == 0 && i < count; i++) {
+		duckdb_prepared_statement statement = NULL;
+
+		rc = prepare(sql, statements, i, &statement, err);
+		if (rc == 0)
+			rc = execute(sql, statement, err);
+		sc_duckdb.destroy_prepare(&statement);
+	}
+	sc_duckdb.destroy_extracted(&statements);
+	return rc;
+}
+
+/*
+ * Runs TEXT after sc_narrow_begin. STATEMENT is NULL if DuckDB expands it into several. Returns 1 if
+ * it must run again with the full views.
+ */
 static int execute_narrowed(struct sc_sql *sql, const char *text,
 			    duckdb_prepared_statement *statement, struct sc_err *err)
 {
 	int rc = sql->has_unverified && !reads_no_rows(sql, text) ? add_verified(sql, err) : 0,
 	    ended;
-	bool may_be_view = rc < 0;
+	bool may_be_view = rc < 0, may_have_written;
 
-	suggest_since(sql, text);
-	if (rc == 0)
+	suggest_selection(sql, text);
+	if (rc == 0 && statement)
 		rc = prune(sql, text, statement, err);
+	may_have_written = rc == 0 && sql->current.unrepeatable;
 	if (rc == 0)
-		rc = execute(sql, *statement, err);
-	sc_duckdb.destroy_prepare(statement);
-	ended = sc_narrow_end(sql, rc < 0 ? NULL : err);
+		rc = statement ? execute(sql, *statement, err) : execute_expanded(sql, text, err);
+	if (statement)
+		sc_duckdb.destroy_prepare(statement);
+	ended = sc_narrow_end(sql, rc == 0, rc < 0 ? NULL : err);
 	/* Another plan may apply a cast to rows that the full view's would have rejected first. */
-	may_be_view |= rc < 0 && sql->message.len && !sql->printed &&
+	may_be_view |= rc < 0 && sql->message.len && !sql->printed && !may_have_written &&
 		       (rc != SC_E_NOMEM || sql->spilling);
 	if (may_be_view && ended == 0)
 		return 1;
@@ -190,19 +239,18 @@ static int execute_narrowed(struct sc_sql *sql, const char *text,
 static int plan_and_execute(struct sc_sql *sql, const char *text, bool may_narrow,
 			    duckdb_prepared_statement *statement, struct sc_err *err)
 {
-	duckdb_statement_type type = sc_duckdb.prepared_statement_type(*statement);
+	/* Verifying creates the views again, which must not undo what the script does to them. */
+	const bool may_verify_later = text && !sql->current.has_own_state;
 	int rc = 0;
 
-	if (text && may_narrow && !sql->has_own_state && sc_narrow_begin(sql, text))
+	if (text && may_narrow && sc_narrow_begin(sql))
 		return execute_narrowed(sql, text, statement, err);
-	if (sql->has_unverified && !(text && reads_no_rows(sql, text))) {
+	if (sql->has_unverified && !(may_verify_later && reads_no_rows(sql, text))) {
 		sql->has_unverified = false;
 		rc = add_verified(sql, err);
 		return rc < 0 ? rc : 1;
 	}
-	suggest_since(sql, text);
-	if (type != DUCKDB_STATEMENT_TYPE_SELECT && type != DUCKDB_STATEMENT_TYPE_SET)
-		sql->has_own_state = true;
+	suggest_selection(sql, text);
 	if (text && sql->remote)
 		rc = prune(sql, text, statement, err);
 	return rc < 0 ? rc : execute(sql, *statement, err);
@@ -213,20 +261,14 @@ static int run_statement(struct sc_sql *sql, duckdb_extracted_statements stateme
 			 const char *text, bool may_narrow, struct sc_err *err)
 {
 	duckdb_prepared_statement statement = NULL;
-	int rc = sc_sql_cancelled(sql, err);
+	int rc = text ? 0 : sc_sql_remote_plan(sql, NULL, err);
 
-	sc_bytes_clear(&sql->message);
-	for (size_t i = 0; i < sql->options->input_count; i++)
-		sql->views[i].rows.offsets_read = 0;
-	if (rc == 0 && !text)
-		rc = sc_sql_remote_plan(sql, NULL, err);
-	if (rc == 0 && sc_duckdb.prepare_extracted_statement(sc_db_connection(sql->db), statements,
-							     (idx_t)index, &statement))
-		rc = sc_sql_fail(sql, sc_duckdb.prepare_error(statement), err);
-	else if (rc == 0)
+	if (rc == 0)
+		rc = prepare(sql, statements, index, &statement, err);
+	if (rc == 0)
 		rc = plan_and_execute(sql, text, may_narrow, &statement, err);
 	sc_duckdb.destroy_prepare(&statement);
-	return sc_sql_pipes_check(sql, rc, err);
+	return rc;
 }
 
 /*
@@ -273,6 +315,13 @@ static int recover(struct sc_sql *sql, int rc, struct sc_err *err)
 	return changed ? 0 : rc;
 }
 
+static void begin_attempt(struct sc_sql *sql)
+{
+	sc_bytes_clear(&sql->message);
+	for (size_t i = 0; i < sql->options->input_count; i++)
+		sql->views[i].rows.offsets_read = 0;
+}
+
 static int run_statements(struct sc_sql *sql, const char *query, struct sc_err *err)
 {
 	duckdb_extracted_statements statements = NULL;
@@ -280,12 +329,18 @@ static int run_statements(struct sc_sql *sql, const char *query, struct sc_err *
 	const char *text = count == 1 ? query : NULL;
 	bool may_narrow = true;
 
+	sc_statement_read(sql, query);
 	for (int i = 0; rc >= 0 && i < count;) {
-		rc = run_statement(sql, statements, i, text, may_narrow, err);
+		const bool narrows_all = count > 1 && i == 0 && may_narrow && sc_narrow_begin(sql);
+
+		begin_attempt(sql);
+		rc = narrows_all ? execute_narrowed(sql, query, NULL, err)
+				 : run_statement(sql, statements, i, text, may_narrow, err);
+		rc = sc_sql_pipes_check(sql, rc, err);
 		if (rc == 0) {
 			if (atomic_exchange(&sql->printed, false))
 				sql->printed_earlier = true;
-			i++;
+			i = narrows_all ? count : i + 1;
 			continue;
 		}
 		if (rc == 1) {
@@ -396,6 +451,7 @@ int sc_sql_run(const struct sc_sql_options *options, const char *script, struct 
 	free(sql.views);
 	free(query);
 	sc_bytes_done(&sql.message);
+	sc_statement_done(&sql.current);
 	sc_sql_keys_done(&keys);
 	sc_bytes_done(&sql.labels);
 	return rc;

@@ -9,6 +9,7 @@
 #include "duckdb/db.h"
 #include "sql/sparse.h"
 #include "sql/sql.h"
+#include "sql/statement.h"
 #include "table/rows.h"
 
 #define SC_SQL_TRIED "cannot run the query"
@@ -60,6 +61,7 @@ struct sc_sql_view {
 	struct sc_sql *sql;
 	const char *name;
 	char moved_to[32]; /* the name of the view, if another over it has taken that one */
+	struct sc_bytes renaming; /* the SQL that creates that other view */
 	char function[32]; /* the table function of `rows` */
 	struct sc_rows rows;
 	struct sc_rows typed; /* has no rows; see put_json_types */
@@ -96,13 +98,14 @@ struct sc_sql {
 	bool warned;                /* about a generated name */
 	bool warned_of_decimal;
 	bool filters_time;          /* a WHERE of the current statement names the append time */
+	bool wants_newest;          /* it sorts all rows only to get the last ones */
 	bool has_unverified;        /* the full views lack some parts for that reason */
 	struct sc_err json_warning; /* the first about a json column; its code is 0 if none */
 	struct sc_err text_warning; /* likewise, about strings that are used as numbers or times */
 	struct sc_bytes labels;     /* pairs: the user's words, and ours in the current statement */
 	const char *statement;      /* where the current one begins in the script */
 	bool large_rows;            /* in some Parquet file */
-	bool has_own_state;         /* the script may have defined names or begun a transaction */
+	struct sc_statement current;
 	bool spilling;              /* DuckDB has been told to spill from the start */
 
 	/* pitfalls.c, while the views are opened */
@@ -249,6 +252,7 @@ int sc_sql_remote_plan(struct sc_sql *sql, const char *statement, struct sc_err 
 /* view.c: opening fixes the range of input INDEX. */
 int sc_sql_view_open(struct sc_sql *sql, size_t index, struct sc_err *err);
 int sc_sql_view_define(struct sc_sql_view *view, struct sc_err *err);
+int sc_sql_view_recreate(struct sc_sql_view *view, struct sc_err *err); /* the same, once it exists */
 int sc_sql_view_create(struct sc_sql_view *view, struct sc_err *err); /* only the SQL of that */
 /* Appends the start of a branch of its UNION, up to FROM. A source with the alias SC_NARROW_SOURCE follows. */
 void sc_sql_view_put_select(const struct sc_sql_view *view, duckdb_prepared_statement files,

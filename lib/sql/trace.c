@@ -514,7 +514,7 @@ bool sc_trace_open(struct sc_trace *t, struct sc_sql *sql, const char *view,
 		   const struct sc_schema *schema)
 {
 	*t = (struct sc_trace){ .view = view, .schema = schema };
-	if (sc_edit_open(&t->script, sql, NULL) < 0)
+	if (sc_edit_open(&t->script, sql, sql->script, NULL) < 0)
 		return false;
 	t->script.end = t->script.count - 1;
 	t->tokens = sc_calloc(t->script.count, sizeof(*t->tokens));

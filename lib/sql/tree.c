@@ -78,6 +78,15 @@ struct sc_json sc_tree_get(struct sc_json node, const char *member)
 	return value;
 }
 
+struct sc_json sc_tree_first(struct sc_json node, const char *member)
+{
+	struct sc_json first = { .kind = SC_JSON_NULL, .text = SC_SPAN("null") };
+	struct sc_json array = sc_tree_get(node, member);
+
+	sc_json_items(&array, &first, 1);
+	return first;
+}
+
 bool sc_tree_has(struct sc_json node, const char *member)
 {
 	struct sc_span text = sc_tree_get(node, member).text;
@@ -96,12 +105,19 @@ bool sc_tree_is(struct sc_json node, const char *member, const char *words)
 	return sc_sql_token_is(word, words);
 }
 
-bool sc_tree_mentions(struct sc_json node, const char *member, const char *name)
+bool sc_tree_spells(struct sc_json node, const char *member, const char *name)
 {
 	char value[SC_TREE_NAME_SIZE];
+
+	return sc_json_get_text(&node, member, value, sizeof(value)) &&
+	       strcasecmp(value, name) == 0;
+}
+
+bool sc_tree_mentions(struct sc_json node, const char *member, const char *name)
+{
 	struct sc_json child;
 
-	if (sc_json_get_text(&node, member, value, sizeof(value)) && strcasecmp(value, name) == 0)
+	if (sc_tree_spells(node, member, name))
 		return true;
 	SC_TREE_EACH(node, child)
 	{
@@ -109,6 +125,14 @@ bool sc_tree_mentions(struct sc_json node, const char *member, const char *name)
 			return true;
 	}
 	return false;
+}
+
+bool sc_tree_read_alias(struct sc_json table, char alias[SC_TREE_NAME_SIZE])
+{
+	bool keeps_name = sc_tree_has(table, "table_name") && !sc_tree_has(table, "alias");
+
+	return sc_json_get_text(&table, keeps_name ? "table_name" : "alias", alias,
+				SC_TREE_NAME_SIZE);
 }
 
 bool sc_tree_read_path(struct sc_json names, struct sc_tree_path *path)

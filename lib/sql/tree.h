@@ -35,13 +35,18 @@ bool sc_tree_evaluate(struct sc_db *db, struct sc_json expression, int64_t *ret_
 
 struct sc_json_walk sc_tree_walk(struct sc_json node);
 struct sc_json sc_tree_get(struct sc_json node, const char *member);
+struct sc_json sc_tree_first(struct sc_json node, const char *member); /* element of that array */
 /* Whether MEMBER is neither absent, null nor empty. */
 bool sc_tree_has(struct sc_json node, const char *member);
 /* Whether MEMBER is one of the strings in WORDS, which spaces separate. Ignores case. */
 bool sc_tree_is(struct sc_json node, const char *member, const char *words);
-/* Whether MEMBER is the string NAME, in any case, in NODE or anywhere below it. */
+/* Whether MEMBER is the string NAME, in any case. */
+bool sc_tree_spells(struct sc_json node, const char *member, const char *name);
+/* The same, in NODE or anywhere below it. */
 bool sc_tree_mentions(struct sc_json node, const char *member, const char *name);
 /* Reads an array of NAMES. False if it is empty or too large. */
 bool sc_tree_read_path(struct sc_json names, struct sc_tree_path *path);
+/* The name that qualifies the columns of TABLE, which may be empty. False if it is too long. */
+bool sc_tree_read_alias(struct sc_json table, char alias[SC_TREE_NAME_SIZE]);
 
 #endif

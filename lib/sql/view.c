@@ -164,6 +164,7 @@ void sc_sql_view_close(struct sc_sql_view *view)
 	if (view->file_fd > 0)
 		close(view->file_fd);
 	sc_bytes_done(&view->renames);
+	sc_bytes_done(&view->renaming);
 	sc_columns_free(view->file_columns);
 	sc_schema_free(view->file_schema);
 	sc_sql_parts_done(view);
@@ -210,6 +211,15 @@ static void put_segments(struct sc_sql_view *view, struct sc_db_text *text, uint
 	}
 }
 
+/* Without a plan, as for PIVOT, every region counts as needed. */
+static bool is_scanned(const struct sc_sql_view *view, const struct sc_sql_region *region)
+{
+	const struct sc_narrow *narrow = view->narrow;
+
+	return region->needed &&
+	       (!narrow || (region->from < narrow->end && region->end > narrow->from));
+}
+
 /* The same, except for the regions in that range. Adjacent ones share a scan, which a LIMIT ends. */
 static void put_regions(struct sc_sql_view *view, struct sc_db_text *text, uint64_t from,
 			uint64_t end)
@@ -221,10 +231,10 @@ static void put_regions(struct sc_sql_view *view, struct sc_db_text *text, uint6
 			continue;
 		put_segments(view, text, from, z->from);
 		from = z->from;
-		while (z->needed && z->next && z->next->needed && z->next->from == z->end &&
-		       z->end < end && z->end - from < step)
+		while (is_scanned(view, z) && z->next && is_scanned(view, z->next) &&
+		       z->next->from == z->end && z->end < end && z->end - from < step)
 			z = z->next;
-		if (z->needed) {
+		if (is_scanned(view, z)) {
 			sc_db_putf(text, UNION);
 			sc_sql_view_put_call(view, text, SC_SQL_REMOTE, from, z->end);
 		}
@@ -500,4 +510,11 @@ int sc_sql_view_define(struct sc_sql_view *view, struct sc_err *err)
 	if (rc == 0 && view->sql->options->info && !view->remote)
 		report(view, view->segment_offsets);
 	return rc;
+}
+
+int sc_sql_view_recreate(struct sc_sql_view *view, struct sc_err *err)
+{
+	if (sc_sql_view_create(view, NULL) == 0)
+		return 0;
+	return sc_sql_view_define(view, err); /* which looks for corrupt files */
 }

@@ -9,7 +9,7 @@ import resource
 import shutil
 import subprocess
 import sys
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from datetime import UTC, datetime
 from functools import partial
 from pathlib import Path
@@ -31,11 +31,30 @@ BARS = """SELECT count(*) bars, sum(o) o, sum(h) h, sum(l) l, sum(c) c, sum(v) v
     FROM log WHERE data.e = 'trade' AND data.s = 'S7' GROUP BY data.T // 60000)"""
 TWO_FIELDS = "SELECT count(data.q) n, sum(data.q::DOUBLE) v FROM log WHERE data.s = 'S7'"
 TRADE_COUNT = "SELECT count(data.q) n FROM log WHERE data.e = 'trade'"
+SINCE, UNTIL = (datetime.fromtimestamp(FIRST_S + PERIOD_S // 3 + seconds, UTC).isoformat() for seconds in (0, 3600))
+HOUR_COUNT = f"SELECT count(data.t) n FROM log WHERE sc_time >= '{SINCE}' AND sc_time < '{UNTIL}'"
+JOINED_COUNT = "SELECT count(data.q) n FROM log JOIN {} ON data.s = symbol WHERE data.e = 'trade'"
+
+
+class Spelling(NamedTuple):
+    script: str
+    select: str = TRADE_COUNT  # which has the same answer
+    log: str = "table"
+    cpu_target: float = 1.5
+
+
 SPELLINGS = {
-    "WITH": f"WITH x AS (SELECT * FROM log) {TRADE_COUNT.replace('FROM log', 'FROM x')}",
-    "COPY": f"COPY ({TRADE_COUNT}) TO 'count.csv'; FROM 'count.csv'",
-    "CREATE TABLE AS": f"CREATE TABLE c AS {TRADE_COUNT}; FROM c",
-    "PIVOT": "PIVOT (SELECT data.e AS kind, data.q FROM log WHERE data.e = 'trade') ON kind USING count(q)",
+    "COPY of an hour, no table": Spelling(f"COPY ({HOUR_COUNT}) TO 'count.csv'; FROM 'count.csv'", HOUR_COUNT, "plain"),
+    "COPY": Spelling(f"COPY ({TRADE_COUNT}) TO 'count.csv'; FROM 'count.csv'"),
+    "CREATE TABLE AS": Spelling(f"CREATE TABLE c AS {TRADE_COUNT}; FROM c"),
+    "INSERT": Spelling(f"CREATE TABLE c (n BIGINT); INSERT INTO c {TRADE_COUNT}; FROM c"),
+    "PIVOT": Spelling(
+        "PIVOT (SELECT data.e AS kind, data.q FROM log WHERE data.e = 'trade') ON kind USING count(q)", cpu_target=2.5
+    ),
+    "WITH": Spelling(f"WITH x AS (SELECT * FROM log) {TRADE_COUNT.replace('FROM log', 'FROM x')}"),
+    "CREATE VIEW": Spelling("CREATE VIEW v AS SELECT data.e AS kind, data.q FROM log; SELECT count(q) FROM v WHERE kind = 'trade'"),
+    "SELECT after CREATE TABLE": Spelling(f"CREATE TABLE c (n BIGINT); {TRADE_COUNT}"),
+    "JOIN with a file": Spelling(JOINED_COUNT.format("'symbols.csv'"), JOINED_COUNT.format("read_csv('symbols.csv')")),
 }
 # Each program selects the rows of the equality beside it, and has a target.
 FILTERS = {
@@ -145,8 +164,8 @@ class Recording:
         output = subprocess.check_output([self.b.prog(program), *arguments], env=self.env, cwd=self.root)
         return Result(children_cpu_ms() - began_ms, parse(output))
 
-    def sql(self, log: str, query: str, parse: Callable[[bytes], Any] = numbers) -> Result:
-        return self.run("sc-sql", "-q", "--cache-dir", "cache", "--infer", log, query, parse=parse)
+    def sql(self, log: str, query: str, parse: Callable[[bytes], Any] = numbers, options: Sequence[str] = ()) -> Result:
+        return self.run("sc-sql", "-q", "--cache-dir", "cache", "--infer", *options, log, query, parse=parse)
 
     def search(self, where: str, *options: str, parse: Callable[[bytes], Any] = bytes) -> Result:
         return self.run("sc-catchup", "plain/feed", "--where", where, *options, parse=parse)
@@ -159,12 +178,12 @@ class Recording:
         got = json.loads(subprocess.check_output([sys.executable, PEERS / "duckdb_query.py", library, query]))
         return Result(1000 * got["cold"][1], got["row"])
 
-    def downloaded_kib(self, name: str, query: str, expected: Any) -> float:
+    def downloaded_kib(self, name: str, query: str, expected: Any, options: Sequence[str] = ()) -> float:
         shutil.rmtree(self.root / "cache", ignore_errors=True)
         requests = self.root / "s3.log"
         requests.write_text("")
         parse = numbers if isinstance(expected, list) else bytes
-        agree(query, self.sql(f"s3://bucket/{name}/feed", query, parse).answer, expected)
+        agree(query, self.sql(f"s3://bucket/{name}/feed", query, parse, options).answer, expected)
         return sum(int(line.split()[3]) for line in requests.read_text().splitlines()) / 1024
 
 
@@ -191,13 +210,18 @@ def bench_queries(log: Recording, record: Report, scan_rounds: int) -> None:
         record(f"{what}, without a table, CPU ms", "ms", *times, "sc-catchup --where", 2, "less")
 
 
-def bench_spellings(log: Recording, record: Report, rounds: int) -> None:
-    sql = partial(log.run, "sc-sql", "-q", "--cache-dir", "cache", "--infer", "--allow-dir", ".", parse=numbers)
-    for name, query in SPELLINGS.items():
-        sides = (("table/feed", query), ("table/feed", TRADE_COUNT), ("plain/feed", query))
-        ours, plain, without_table = in_turns(name, rounds, *(partial(sql, *side) for side in sides))
-        record(f"{name} on the table, CPU ms", "ms", ours, plain, "the plain SELECT", 5, "less")
-        record(f"{name}, gain from the table, CPU ms", "ms", ours, without_table, "the same without a table", 1, "less")
+def bench_spellings(log: Recording, record: Report) -> None:
+    (log.root / "symbols.csv").write_text("symbol,weight\n" + "".join(f"S{n},1\n" for n in range(SYMBOLS)))
+    options = ["--allow-dir", "."]
+    for name, spelling in SPELLINGS.items():
+        sql = partial(log.sql, f"{spelling.log}/feed", options=options)
+        queries = (spelling.script, spelling.select)
+        sql(spelling.select)  # this also verifies the files after the cache was emptied
+        times = in_turns(name, log.b.rounds, *(partial(sql, query) for query in queries))
+        record(f"{name}, CPU ms", "ms", *times, "the plain SELECT", spelling.cpu_target, "less")
+        answer = log.sql(f"s3://bucket/{spelling.log}/feed", spelling.select, options=options).answer  # of the sealed rows
+        sizes = [[log.downloaded_kib(spelling.log, query, answer, options)] for query in queries]
+        record(f"{name}, KiB from S3", "KiB", *sizes, "the plain SELECT", 1.5, "less")
 
 
 def bench_filters(log: Recording, record: Report, rounds: int) -> None:
@@ -221,10 +245,8 @@ def bench_reverse(log: Recording, record: Report) -> None:
 def bench_downloads(log: Recording, record: Report) -> None:
     segments_kib = sum(path.stat().st_size for path in log.root.glob("plain/feed/sealed/*.zst")) / 1024
     table_kib = sum(Path(path).stat().st_size for path in log.parquet) / 1024
-    since, until = (datetime.fromtimestamp(FIRST_S + PERIOD_S // 3 + seconds, UTC).isoformat() for seconds in (0, 3600))
-    hour = f"SELECT count(data.t) n FROM log WHERE sc_time >= '{since}' AND sc_time < '{until}'"
-    trades = log.search('.data.e == "trade"', "--since", since, "--until", until).answer.count(b"\n")
-    for what, query, expected in (("DESCRIBE with --infer", "DESCRIBE log", log.columns), ("one hour in WHERE", hour, [trades])):
+    trades = log.search('.data.e == "trade"', "--since", SINCE, "--until", UNTIL).answer.count(b"\n")
+    for what, query, expected in (("DESCRIBE with --infer", "DESCRIBE log", log.columns), ("one hour in WHERE", HOUR_COUNT, [trades])):
         kib = log.downloaded_kib("plain", query, expected)
         record(f"{what}, KiB from S3", "KiB", [kib], [segments_kib], "all segments", 0.05, "less")
     kib = log.downloaded_kib("table", TWO_FIELDS, log.duckdb(TWO_FIELDS).answer)
@@ -239,7 +261,7 @@ def bench_questions(b: Any, record: Report) -> None:
     info = json.loads(log.run("sc-log", "info", "--json", "plain/feed").answer)
     print(f"({info['rows']:,} rows, {info['bytes'] / 1e6:,.0f} MB)", flush=True)
     bench_queries(log, record, scan_rounds)
-    bench_spellings(log, record, scan_rounds)
+    bench_spellings(log, record)
     bench_filters(log, record, scan_rounds)
     bench_reverse(log, record)
     bench_downloads(log, record)

@@ -3,8 +3,8 @@
     tests/queries/narrow 1-10 --scripts 20 [--released DIRECTORY] [--bucket s3://BUCKET]
 
 A script that begins a transaction keeps the full views, so that is the reference. With --released, the sc-sql in that directory
-is, and its sc-seal writes every second segment and table file. Rows, labels, types, warnings, errors and statuses are compared.
-The logs are created in the current directory.
+is, and its sc-seal writes every second segment and table file. Rows, labels, types, warnings, errors, statuses and written
+files are compared. The logs are created in the current directory.
 """
 
 import argparse
@@ -13,8 +13,10 @@ import os
 import random
 import re
 import shlex
+import shutil
 import subprocess
 import sys
+from pathlib import Path
 
 BATCHES, BATCH_ROWS = 4, 300  # the last batch stays unsealed
 START_S = 1704067200
@@ -64,6 +66,70 @@ UNUSUAL = [
     "SELECT {F}, sc_offset FROM log WHERE {C} ORDER BY {I} DESC, sc_offset LIMIT 5",
     "SELECT sum(data.b::INT) FROM log WHERE data.s = 'trade' AND data.b::INT > 3 AND {C}",
 ]
+# S is a query with a star, and R reads it as w.
+STARS = [
+    *["SELECT * FROM log", "FROM log WHERE {D}", "SELECT r.* FROM log r", "FROM (FROM log WHERE {D}) WHERE {E}"] * 3,
+    "SELECT *, {G} AS g FROM log",
+    "SELECT * EXCLUDE (n), 1 AS n FROM log",
+    "SELECT * REPLACE (1300 - litelink_offset AS litelink_offset) FROM log",
+    "SELECT * RENAME (n AS litelink_offset, litelink_offset AS n) FROM log",
+    "SELECT DISTINCT * FROM log WHERE {D}",
+    "FROM log ORDER BY litelink_offset DESC LIMIT 400",
+    "FROM log ORDER BY 4, 3, 1 LIMIT 400",
+    "FROM log QUALIFY row_number() OVER (ORDER BY litelink_offset) % 7 = 0",
+    "FROM log WHERE {D} UNION FROM log WHERE {E}",
+    "FROM log JOIN 'files/kinds.csv' ON data.s = kind",
+]
+READERS = [
+    *(template.replace("FROM log", "FROM w") for template in USUAL),
+    "SELECT {I}, w FROM w WHERE {C}",
+    "SELECT {I}, data.* FROM w WHERE {C}",
+    "SELECT {I}, #3, #4 FROM w WHERE {C}",
+    "SELECT {F} FROM (FROM w WHERE {C})",
+    "SELECT {I}, unnamed_subquery FROM (FROM w WHERE {C})",
+    "SELECT a, c FROM w r(a, b, c) WHERE a > 900",
+    "SELECT count(a.{I}) FROM w a NATURAL JOIN w z",
+    "SELECT data.s, data_1.x FROM (FROM w a JOIN w z USING (litelink_offset))",
+    "SELECT count(data.s) FROM (SELECT DISTINCT * EXCLUDE (litelink_offset, streamcast_ts) FROM w)",
+    "SELECT count({F}), (SELECT count({G}) FROM w WHERE {C}) FROM w WHERE {E}",
+]
+INDIRECT = [
+    *["WITH w AS ({S}) {R}", "WITH v AS MATERIALIZED ({S}), w AS (FROM v) {R}"] * 3,
+    "SELECT {F}, weight FROM log JOIN 'files/kinds.csv' ON data.s = kind WHERE {C}",
+    "PIVOT (SELECT data.s, {I} AS i FROM log WHERE {C}) ON s IN ('trade', 'depth') USING sum(i)",
+    "SELECT one, {I} FROM log PIVOT (count(*) FOR n IN (1 AS one))",
+]
+PIVOTS = [
+    "PIVOT (SELECT data.s, {F} AS f FROM log WHERE {C} OR sc_offset < 9) ON s USING count(f)",
+    "PIVOT (SELECT data.s, data.ok, n, {I} AS i FROM log) ON s, ok USING sum(i) GROUP BY n",
+    "WITH w AS (FROM log WHERE sc_offset < 400) PIVOT (SELECT n, {F} AS f FROM w) ON n USING count(f)",
+    "PIVOT (FROM log WHERE sc_offset > 900 AND data.t > 0) ON n USING count(*)",
+]
+# Q is any query, P is a PIVOT, and N is a number for new names.
+SCRIPTS = [
+    "{P}",
+    "CREATE TABLE c{N} AS {P}; FROM c{N}",
+    "CREATE TABLE c{N} AS {Q}; FROM c{N}; DESCRIBE c{N}",
+    "CREATE OR REPLACE TEMP TABLE kept AS ({Q}); INSERT INTO kept {Q}; FROM kept; DROP TABLE kept",
+    "CREATE TABLE c{N} (i BIGINT); INSERT INTO c{N} (i) SELECT {I} FROM log WHERE {C}; SELECT {F} FROM log SEMI JOIN c{N} ON i = n",
+    "CREATE TABLE c{N} (i BIGINT); INSERT INTO c{N} BY NAME SELECT {I} AS i FROM log WHERE {C} RETURNING i",
+    "COPY ({Q}) TO 'files/{N}.csv'",
+    "COPY ({Q}) TO 'files/same.json' (FORMAT json)",
+    "COPY ({Q}) TO 'files/{N}.parquet' (COMPRESSION zstd); FROM 'files/{N}.parquet'; DESCRIBE FROM 'files/{N}.parquet'",
+    "COPY (SELECT n, {F} AS f FROM log WHERE {C}) TO 'files/parts' (FORMAT csv, PARTITION_BY n, APPEND)",
+    "CREATE OR REPLACE VIEW w AS {S}; {R}; DESCRIBE w",
+    "CREATE VIEW v{N} AS {S}; CREATE OR REPLACE VIEW w AS FROM v{N}; CREATE TABLE c{N} AS {R}; FROM c{N}",
+    "CREATE TEMP VIEW v{N} (f, g) AS SELECT {F}, {G} FROM log WHERE {C}; SELECT g, (SELECT max({I}) FROM log WHERE {D}) FROM v{N}",
+    "CREATE VIEW v{N} AS {Q}; COPY v{N} TO 'files/{N}.csv' (DELIMITER '|')",
+    "SET VARIABLE most = (SELECT max({I}) FROM log WHERE {C}); SELECT getvariable('most')",
+]
+# sc-sql refuses these in a script that names a key with several spellings.
+WITHOUT_CLASHES = [
+    "UNPIVOT (SELECT sc_offset AS o, {I} AS a, data.t AS b FROM log WHERE {C}) ON a, b",
+    "SELECT name, data.x FROM (UNPIVOT log ON streamcast_ts, litelink_offset)",
+    "SELECT column_type, min, max, count FROM (SUMMARIZE SELECT {I} FROM log WHERE {C})",
+    "CREATE VIEW v{N} AS {S}; SELECT max({I}) FROM v{N}; SELECT data_type FROM duckdb_columns WHERE table_name = 'v{N}'",
+]
 # These may fail, or keep the full views for later statements.
 LAST = [
     "SELECT {I}, (SELECT count(*) FROM (DESCRIBE log)) FROM log WHERE {C}",
@@ -75,6 +141,11 @@ LAST = [
     "SELECT {F} FROM log WHERE data.last = 12 AND {C}",
     "CREATE TABLE c AS SELECT {F} AS f, {G} AS g FROM log WHERE {C}; SELECT *, typeof(f) FROM c",
     "PIVOT (SELECT data.s, {F} AS f FROM log WHERE {C}) ON s USING count(f)",
+    "COPY ({P}) TO 'files/pivot.csv'",
+    "CREATE TABLE c AS SELECT data.s::INT FROM log WHERE data.s = 'trade'",
+    "CREATE TEMP TABLE log AS FROM log WHERE {D}; {Q}",
+    "CREATE TABLE c AS FROM log WHERE {D}; CREATE OR REPLACE VIEW log AS FROM c; {Q}",
+    "CREATE VIEW v AS FROM log; ALTER VIEW v RENAME TO u; SELECT {I}, (SELECT count(data.x) FROM u) FROM log WHERE {C}",
     *USUAL,
 ]
 
@@ -166,15 +237,39 @@ def statement(rng: random.Random, templates: list[str]) -> str:
     number = rng.choice(["12", "012", "1_2", "'12'", "12.0", "0"])
     text = rng.choice(["'trade'", "'it''s }é'", "$$trade$$", r"e'tr\x61de'"])
     equality = rng.choice([f"{rng.choice(INTEGERS)} = {number}", f"{text} = data.s"])
-    return rng.choice(templates).format(F=f, G=g, I=rng.choice(INTEGERS), C=condition(rng), D=condition(rng), E=equality)
+    parts = {"F": f, "G": g, "I": rng.choice(INTEGERS), "C": condition(rng), "D": condition(rng), "E": equality}
+    template = rng.choice(templates)
+    for name, inner in [("S", STARS), ("R", READERS), ("P", PIVOTS), ("Q", rng.choice([USUAL, UNUSUAL, INDIRECT]))]:
+        if f"{{{name}}}" in template:
+            parts[name] = statement(rng, inner)
+    return template.format(N=rng.getrandbits(32), **parts)
 
 
-def outcome(command: list[str], released: bool) -> tuple[int, str, list[list[str]]]:
-    """The status, the messages without times and without a warning that releases lack, and the sorted rows of each statement."""
+def random_script(rng: random.Random, without_clashes: bool) -> str:
+    kinds = [USUAL, UNUSUAL, INDIRECT, SCRIPTS, WITHOUT_CLASHES if without_clashes else SCRIPTS]
+    statements: list[str] = []
+    while len(statements) < STATEMENTS:
+        text = statement(rng, LAST if len(statements) == STATEMENTS - 1 else rng.choice(kinds))
+        if not (without_clashes and re.search(r"\b([TnN]|NATURAL|NAME)\b", text)):
+            statements.append(text)
+    return "; SELECT 1 AS end_of_result;\n".join(statements)
+
+
+def written_lines() -> list[str]:
+    """The script itself reads its Parquet files. The files of a partition have random names."""
+    paths = [path for path in Path("files").rglob("*.*") if path.suffix != ".parquet"]
+    return sorted(f"{path.parent if '=' in str(path) else path}: {line}" for path in paths for line in path.read_text().splitlines())
+
+
+def outcome(command: list[str], released: bool) -> tuple[int, str, list[list[str]], list[str]]:
+    """The status, the messages without times and a warning that releases lack, each statement's sorted rows, and the files."""
+    shutil.rmtree("files", ignore_errors=True)
+    Path("files").mkdir()
+    Path("files/kinds.csv").write_text("kind,weight\ntrade,1\ndepth,2\n")
     done = subprocess.run(command, capture_output=True, text=True, check=False, env={**os.environ, "TZ": "Asia/Tokyo"})
     results = [sorted(result.splitlines()) for result in done.stdout.split('{"end_of_result":1}\n')]
     messages = re.sub(r".*renamed columns: .*\n", "", done.stderr) if released else done.stderr
-    return done.returncode, re.sub(r"[-\d]+T[:.\d]+Z ", "", messages), results
+    return done.returncode, re.sub(r"[-\d]+T[:.\d]+Z |__pivot_enum_[-\w]*", "", messages), results, written_lines()
 
 
 def main() -> int:
@@ -190,9 +285,8 @@ def main() -> int:
         rng = random.Random(seed)
         logs = create_logs(rng, seed, args.released, args.bucket)
         for number in range(args.scripts):
-            statements = [statement(rng, rng.choice([USUAL, UNUSUAL])) for _ in range(STATEMENTS - 1)]
-            script = "; SELECT 1 AS end_of_result;\n".join([*statements, statement(rng, LAST)])
-            options = [logs[number % len(logs)], "--infer", "--cache-dir", f"cache{seed}-{number}"]
+            script = random_script(rng, without_clashes=number % 3 == 2)
+            options = [logs[number % len(logs)], "--infer", "--allow-dir", "files", "--cache-dir", f"cache{seed}-{number}"]
             options += rng.choice([[], [], ["--from", "150"], ["--to", "920"]])
             got = outcome(["sc-sql", *options, script], bool(args.released))
             reference = script if args.released else f"BEGIN; {script}"
@@ -203,7 +297,7 @@ def main() -> int:
                 different += 1
                 places = [i + 1 for i, (a, b) in enumerate(zip(got[2], want[2], strict=False)) if a != b]
                 print(f"TZ=Asia/Tokyo {shlex.join(['sc-sql', *options, script])}")
-                print(f"other rows in lines {places}\ngot  {got[:2]}\nwant {want[:2]}\n")
+                print(f"other rows in lines {places}; same files: {got[3] == want[3]}\ngot  {got[:2]}\nwant {want[:2]}\n")
     print(f"{completed} of {scripts * STATEMENTS} statements ran; {different} scripts differ")
     return 1 if different or completed < scripts * STATEMENTS / 2 else 0
 
