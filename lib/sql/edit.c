@@ -111,6 +111,42 @@ bool sc_edit_binds(struct sc_edit *e)
 	return valid;
 }
 
+static bool ends_clause(const struct sc_edit *e, size_t at)
+{
+	return at >= e->end || e->tokens[at].opens_clause || sc_edit_is(e, at, ") USING");
+}
+
+static void add_pivot_values(struct sc_edit *e, size_t pivot)
+{
+	size_t at = pivot + 1;
+
+	while (!ends_clause(e, at) && !sc_edit_is(e, at, "ON"))
+		at = sc_edit_skip(e, at);
+	while (!ends_clause(e, at)) {
+		bool has_values = false;
+
+		for (at++; !ends_clause(e, at) && !sc_edit_is(e, at, ","); at = sc_edit_skip(e, at))
+			has_values |= sc_edit_is(e, at, "IN");
+		if (!has_values)
+			e->tokens[at - 1].suffix = sc_edit_format(
+				e, "%s IN (NULL) ", optional(e->tokens[at - 1].suffix).data);
+	}
+}
+
+bool sc_edit_add_pivot_values(struct sc_edit *e)
+{
+	bool found = false;
+
+	SC_EDIT_EACH(e, at)
+	{
+		if (e->tokens[at].opens_clause && sc_edit_is(e, at, "PIVOT")) {
+			add_pivot_values(e, at);
+			found = true;
+		}
+	}
+	return found;
+}
+
 struct sc_edit_token *sc_edit_save(struct sc_edit *e)
 {
 	size_t size = (e->end - e->first) * sizeof(*e->tokens);

@@ -115,6 +115,9 @@ void sc_edit_put(const struct sc_edit *e, size_t first, size_t end, struct sc_db
 bool sc_edit_binds(struct sc_edit *e);
 /* Binds TEXT, and releases it. NULL if it is not valid; otherwise the caller destroys the result. */
 duckdb_prepared_statement sc_edit_prepare(struct sc_edit *e, struct sc_db_text *text);
+/* Gives each item after PIVOT ... ON a list of values, which makes it a SELECT that reads the same
+ * fields, and binds without a scan. Returns whether the statement has a PIVOT. */
+bool sc_edit_add_pivot_values(struct sc_edit *e);
 /* Changes that a trial may take back. Every sc_edit_save needs an sc_edit_restore or a free. */
 struct sc_edit_token *sc_edit_save(struct sc_edit *e);
 void sc_edit_restore(struct sc_edit *e, struct sc_edit_token *saved);

@@ -198,7 +198,8 @@ bool sc_narrow_begin(struct sc_sql *sql)
 	char *tree;
 
 	/* DuckDB 1 has another tree. */
-	if (sc_duckdb_is_version_1() || !query || !may_gain(sql, sc_span_str(query)))
+	if (sc_duckdb_is_version_1() || !query || sql->current.has_own_state ||
+	    !may_gain(sql, sc_span_str(query)))
 		return false;
 	tree = sc_statement_parse(sql, &root);
 	/* The transaction also gives now() the same value in a bound and in the statement. */

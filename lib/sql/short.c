@@ -161,6 +161,16 @@ static bool is_filter(const struct sc_edit *e, size_t at)
 		sc_edit_is(e, sc_edit_skip(e, at), "AS"));
 }
 
+/* The usual trial of a PIVOT would read the whole log to find its values. */
+static bool filters_bind(struct sc_edit *e)
+{
+	struct sc_edit_token *saved = sc_edit_save(e);
+	bool valid = sc_edit_add_pivot_values(e) && sc_edit_binds(e);
+
+	sc_edit_restore(e, saved);
+	return valid || sc_edit_binds(e);
+}
+
 void sc_short_expose_filters(struct sc_edit *e)
 {
 	struct sc_edit_token *saved = sc_edit_save(e);
@@ -172,7 +182,7 @@ void sc_short_expose_filters(struct sc_edit *e)
 			changed |= expose_filter(e, at);
 	}
 	if (changed &&
-	    (sc_db_run(e->sql->db, MICROS, SC_SQL_TRIED, NULL, NULL) || !sc_edit_binds(e)))
+	    (sc_db_run(e->sql->db, MICROS, SC_SQL_TRIED, NULL, NULL) || !filters_bind(e)))
 		sc_edit_restore(e, saved);
 	else
 		free(saved);

@@ -315,6 +315,14 @@ static int recover(struct sc_sql *sql, int rc, struct sc_err *err)
 	return changed ? 0 : rc;
 }
 
+static bool may_sort(const char *script)
+{
+	for (struct sc_sql_token t = sc_sql_token(script); t.kind; t = sc_sql_token(t.end))
+		if (sc_sql_token_is(t, "ORDER OVER ASOF"))
+			return true;
+	return false;
+}
+
 static void begin_attempt(struct sc_sql *sql)
 {
 	sc_bytes_clear(&sql->message);
@@ -330,6 +338,8 @@ static int run_statements(struct sc_sql *sql, const char *query, struct sc_err *
 	bool may_narrow = true;
 
 	sc_statement_read(sql, query);
+	if (sql->current.writes_pipe && may_sort(sql->script)) /* it gets no second attempt */
+		force_spilling(sql);
 	for (int i = 0; rc >= 0 && i < count;) {
 		const bool narrows_all = count > 1 && i == 0 && may_narrow && sc_narrow_begin(sql);
 
@@ -346,6 +356,8 @@ static int run_statements(struct sc_sql *sql, const char *query, struct sc_err *
 		if (rc == 1) {
 			may_narrow = false;
 			rc = 0;
+		} else if (sql->current.writes_pipe) {
+			break;
 		} else if (rc == SC_E_STALE && text &&
 			   !sql->printed) { /* a placeholder was reached */
 			text = NULL;

@@ -10,8 +10,6 @@
 #include "sql/edit.h"
 
 #define QUERY_MAX (16U << 10) /* the work on a tree grows faster than its size */
-/* Parts of the options with which COPY appends, writes several files or overwrites in place. */
-#define UNREPEATABLE_OPTIONS "append partition per_ file"
 
 /* The first of WORDS from AT on, outside brackets; or the end of the statement. */
 static size_t find(const struct sc_edit *e, size_t at, const char *words)
@@ -19,28 +17,6 @@ static size_t find(const struct sc_edit *e, size_t at, const char *words)
 	while (at < e->end && !sc_edit_is(e, at, words))
 		at = sc_edit_skip(e, at);
 	return at;
-}
-
-static bool ends_clause(const struct sc_edit *e, size_t at)
-{
-	return at >= e->end || e->tokens[at].opens_clause || sc_edit_is(e, at, ") USING");
-}
-
-/* A PIVOT is a SELECT only if each item after ON lists its values. Any value reads the same fields. */
-static void add_pivot_values(struct sc_edit *e, size_t pivot)
-{
-	size_t at = pivot + 1;
-
-	while (!ends_clause(e, at) && !sc_edit_is(e, at, "ON"))
-		at = sc_edit_skip(e, at);
-	while (!ends_clause(e, at)) {
-		bool has_values = false;
-
-		for (at++; !ends_clause(e, at) && !sc_edit_is(e, at, ","); at = sc_edit_skip(e, at))
-			has_values |= sc_edit_is(e, at, "IN");
-		if (!has_values)
-			e->tokens[at - 1].suffix = " IN (0) ";
-	}
 }
 
 /* The tokens [FIRST, END) between two texts. The caller frees the result, which may be NULL. */
@@ -51,32 +27,35 @@ static char *extract(struct sc_edit *e, const char *before, size_t first, size_t
 
 	if (first >= end)
 		return NULL;
-	for (size_t at = first; at < end; at++)
-		if (e->tokens[at].opens_clause && sc_edit_is(e, at, "PIVOT"))
-			add_pivot_values(e, at);
 	sc_db_putf(&text, "%s", before);
 	sc_edit_put(e, first, end, &text);
 	sc_db_putf(&text, "%s", after);
-	if (!text.failed && sc_bytes_str(&text.bytes))
+	if (e->rc == 0 && !text.failed && sc_bytes_str(&text.bytes))
 		return text.bytes.data;
 	sc_bytes_done(&text.bytes);
 	return NULL;
 }
 
-/* Whether COPY replaces one regular file. A symbolic link, such as /dev/stdout, is none. */
-static bool replaces_file(const struct sc_edit *e, size_t target)
+/* DuckDB removes the files that a failed COPY has created, but cannot restore what it overwrote. */
+static void read_target(const struct sc_edit *e, size_t target, struct sc_statement *s)
 {
 	const struct sc_sql_token *name = &e->tokens[target].text;
+	const bool overwrites = sc_sql_contains(sc_span_str(name->end), "overwrite use_tmp_file");
 	char path[PATH_MAX];
 	struct stat st;
 
+	s->unrepeatable = true;
 	if (*name->start != '\'' || e->tokens[target + 1].text.kind == SC_SQL_STRING ||
 	    sc_sql_contains(name->inner, "' ~ file:") || /* DuckDB would open another path */
 	    !sc_span_copy(path, sizeof(path), name->inner))
-		return false;
-	if (sc_sql_contains(sc_span_str(name->end), UNREPEATABLE_OPTIONS))
-		return false;
-	return lstat(path, &st) == 0 ? S_ISREG(st.st_mode) : errno == ENOENT;
+		return;
+	if (lstat(path, &st) < 0)
+		s->unrepeatable = errno != ENOENT;
+	else if (S_ISREG(st.st_mode) || S_ISDIR(st.st_mode))
+		s->unrepeatable = overwrites;
+	else /* such as the symbolic link /dev/stdout */
+		s->writes_pipe = stat(path, &st) == 0 &&
+				 (S_ISFIFO(st.st_mode) || S_ISCHR(st.st_mode));
 }
 
 static void read_copy(struct sc_edit *e, struct sc_statement *s)
@@ -85,10 +64,10 @@ static void read_copy(struct sc_edit *e, struct sc_statement *s)
 
 	if (!sc_edit_is(e, to, "TO"))
 		return;
+	read_target(e, to + 1, s);
 	for (size_t at = to; at < e->end; at++)
 		if (e->tokens[at].opens_query)
 			return;
-	s->unrepeatable = !replaces_file(e, to + 1);
 	if (e->tokens[source].opens_query)
 		s->query = extract(e, "", source, to, "");
 	else
@@ -157,6 +136,7 @@ static bool read_tokens(struct sc_edit *e, struct sc_statement *s)
 	while (sc_edit_is(e, e->first, "EXPLAIN ANALYZE"))
 		e->first++;
 	first = e->first;
+	sc_edit_add_pivot_values(e);
 	if (sc_edit_is(e, first, "CREATE"))
 		return read_create(e, s);
 	if (sc_edit_is(e, first, "DROP"))
@@ -184,11 +164,9 @@ void sc_statement_read(struct sc_sql *sql, const char *text)
 
 	free(s->query);
 	s->query = NULL;
-	s->stores_rows = s->unrepeatable = s->defines_view = false;
-	if (s->has_own_state)
-		return;
-	s->has_own_state = sc_edit_open(&e, sql, text, NULL) < 0 || !sc_edit_next_statement(&e) ||
-			   !read_tokens(&e, s);
+	s->stores_rows = s->unrepeatable = s->writes_pipe = s->defines_view = false;
+	s->has_own_state |= sc_edit_open(&e, sql, text, NULL) < 0 || !sc_edit_next_statement(&e) ||
+			    !read_tokens(&e, s);
 	sc_edit_close(&e);
 }
 

@@ -23,7 +23,8 @@ struct sc_statement_table {
 struct sc_statement {
 	char *query;       /* a SELECT that reads what the statement reads, or NULL */
 	bool stores_rows;  /* in a table */
-	bool unrepeatable; /* a second attempt would not replace what the first has written */
+	bool unrepeatable; /* a failed attempt may leave some of what it has written */
+	bool writes_pipe;  /* or a terminal, where that is certain */
 	bool defines_view;
 
 	/* Of the script up to and including it. */

@@ -52,7 +52,7 @@ SPELLINGS = {
         "PIVOT (SELECT data.e AS kind, data.q FROM log WHERE data.e = 'trade') ON kind USING count(q)", cpu_target=2.5
     ),
     "WITH": Spelling(f"WITH x AS (SELECT * FROM log) {TRADE_COUNT.replace('FROM log', 'FROM x')}"),
-    "CREATE VIEW": Spelling("CREATE VIEW v AS SELECT data.e AS kind, data.q FROM log; SELECT count(q) FROM v WHERE kind = 'trade'"),
+    "CREATE VIEW": Spelling("CREATE VIEW v AS SELECT data.e, data.q FROM log; SELECT count(q) FROM v WHERE e = 'trade'"),
     "SELECT after CREATE TABLE": Spelling(f"CREATE TABLE c (n BIGINT); {TRADE_COUNT}"),
     "JOIN with a file": Spelling(JOINED_COUNT.format("'symbols.csv'"), JOINED_COUNT.format("read_csv('symbols.csv')")),
 }
@@ -246,7 +246,10 @@ def bench_downloads(log: Recording, record: Report) -> None:
     segments_kib = sum(path.stat().st_size for path in log.root.glob("plain/feed/sealed/*.zst")) / 1024
     table_kib = sum(Path(path).stat().st_size for path in log.parquet) / 1024
     trades = log.search('.data.e == "trade"', "--since", SINCE, "--until", UNTIL).answer.count(b"\n")
-    for what, query, expected in (("DESCRIBE with --infer", "DESCRIBE log", log.columns), ("one hour in WHERE", HOUR_COUNT, [trades])):
+    for what, query, expected in (
+        ("DESCRIBE with --infer", "DESCRIBE log", log.columns),
+        ("one hour in WHERE", HOUR_COUNT, [trades]),
+    ):
         kib = log.downloaded_kib("plain", query, expected)
         record(f"{what}, KiB from S3", "KiB", [kib], [segments_kib], "all segments", 0.05, "less")
     kib = log.downloaded_kib("table", TWO_FIELDS, log.duckdb(TWO_FIELDS).answer)

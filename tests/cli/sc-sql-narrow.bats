@@ -85,6 +85,58 @@ remove_second_segment() {
 	done
 }
 
+@test "exports, stored queries, PIVOT and views read as little as their SELECT" {
+	local sum='SELECT sum(data.t) s FROM' minute="sc_time BETWEEN '2024-01-01 03:00' AND '2024-01-01 03:01'"
+
+	fill --table --infer
+	printf 'id\n7\n' >ids.csv
+	size=$(cat t/data/*.parquet | wc -c)
+	reads_at_most $((size / 2)) "COPY ($bars) TO 'bars.csv' (DELIMITER '|'); FROM 'bars.csv';
+		CREATE OR REPLACE TEMP TABLE c AS $sum log; INSERT INTO c $sum log JOIN 'ids.csv' ON data.t = id; FROM c;
+		WITH x AS (SELECT * FROM log) $sum x; CREATE VIEW v AS FROM log; CREATE VIEW w AS FROM v; $sum w;
+		PIVOT (SELECT data.t % 2 AS odd FROM log) ON odd" --infer --allow-dir .
+	size=$(cat t/sealed/* | wc -c)
+	reads_at_most $((size * 2 / 3)) "CREATE VIEW v AS FROM log;
+		COPY (SELECT 1 AS k, data.t FROM v WHERE $minute) TO 'parts' (PARTITION_BY k, OVERWRITE);
+		PIVOT (SELECT data.t % 2 AS odd FROM log WHERE $minute) ON odd" --infer --allow-dir . --segments-only
+}
+
+@test "a narrowed statement leaves the full views, also in the catalog" {
+	printf '%s\n' '{"data":{"a":1,"b":2}}' '{"data":{"a":3,"b":4}}' | sc-log append -q --create x
+	script="CREATE VIEW v AS FROM log; CREATE TABLE c AS SELECT data.a FROM v WHERE sc_offset = 1;
+		SELECT table_name, data_type FROM duckdb_columns ORDER BY ALL; FROM log"
+	sc-sql x --infer "BEGIN; $script" >want
+	sc-sql x --infer "$script" | diff want -
+}
+
+@test "a COPY that fails writes no row twice" {
+	fill
+	query="SELECT if(data.t < 19000, data.t, error('late')), data.b FROM log WHERE sc_offset > 5"
+	{ sc-sql t --infer --threads 1 "COPY ($query) TO '/proc/self/fd/1'" || echo $? >status; } | cut -d, -f1 >got
+	[[ $(<status) -eq 65 && $(grep -cx 6 got) -eq 1 ]]
+
+	query='FROM range(300000) UNION ALL SELECT len(list(i)) FROM range(30000000) r(i)'
+	{ sc-sql t --threads 1 --memory 64MiB "COPY ($query) TO '/proc/self/fd/1'" 2>err || true; } | cat >got
+	[[ $(<err) == *'Out of Memory'* && $(grep -cx 6 got) -eq 1 ]]
+
+	# This one is tried again, which relies on DuckDB's removing the files of a failed attempt.
+	query="SELECT data.t // 5000 AS k, if(data.t < 19000, data.t, error('late')), unnest(range(50)) FROM log"
+	mkdir parts
+	for option in 'PARTITION_BY k' 'FILE_SIZE_BYTES 100000'; do
+		run -65 sc-sql t --infer --threads 1 --allow-dir . "COPY ($query) TO 'parts' ($option, APPEND)"
+		[[ $output == *late* && -z $(find parts -type f) ]]
+	done
+}
+
+@test "COPY warns of a generated name in its file" {
+	echo '{"e":1,"E":2}' | sc-log append -q --create x
+	for source in log '(SELECT * FROM log)'; do
+		sc-sql x --infer --allow-dir . "COPY $source TO 'out.csv'" 2>&1 | grep -F 'select "E" AS name'
+	done
+	[[ -z $(sc-sql x --infer --allow-dir . "COPY (SELECT e, \"E\" AS name FROM log) TO 'out.csv'" 2>&1) ]]
+	[[ $(<out.csv) == $'e,name\n1,2' ]]
+}
+
 @test "an equality finds its rows after many others, and with escapes" {
 	fill
 	printf '%s\n' '{"data":{"p":"1999\u0039.5"}}' '{"data":{"p":"it'\''s é"}}' | sc-log append -q t

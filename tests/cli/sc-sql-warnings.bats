@@ -253,3 +253,15 @@ END
 	ask t "$count::DATE = $day"
 	[[ -z $stderr ]]
 }
+
+@test "a terminal is told of --last if a query sorts all rows for the newest" {
+	local newest='ORDER BY sc_offset DESC LIMIT 5'
+
+	seq 10000 | sc-log append -q --create t
+	run -0 on_terminal "sc-sql t 'FROM log ORDER BY sc_time DESC LIMIT 5'"
+	[[ $output == *'use --last N'* ]]
+	run -0 on_terminal "sc-sql t --last 10000 'FROM log $newest' && sc-sql -q t 'FROM log $newest' &&
+		sc-sql t 'FROM log WHERE msg::INT < 9 $newest; FROM log ORDER BY sc_time LIMIT 5'"
+	[[ $output != *'--last'* ]]
+	[[ $(sc-sql t "FROM log $newest" 2>&1) == "$(sc-sql t --last 5 "FROM log $newest")" ]]
+}

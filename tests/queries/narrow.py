@@ -111,7 +111,7 @@ SCRIPTS = [
     "CREATE TABLE c{N} AS {P}; FROM c{N}",
     "CREATE TABLE c{N} AS {Q}; FROM c{N}; DESCRIBE c{N}",
     "CREATE OR REPLACE TEMP TABLE kept AS ({Q}); INSERT INTO kept {Q}; FROM kept; DROP TABLE kept",
-    "CREATE TABLE c{N} (i BIGINT); INSERT INTO c{N} (i) SELECT {I} FROM log WHERE {C}; SELECT {F} FROM log SEMI JOIN c{N} ON i = n",
+    "CREATE TABLE c{N} (i INT); INSERT INTO c{N} (i) SELECT {I} FROM log WHERE {C}; SELECT {F} FROM log SEMI JOIN c{N} ON i = n",
     "CREATE TABLE c{N} (i BIGINT); INSERT INTO c{N} BY NAME SELECT {I} AS i FROM log WHERE {C} RETURNING i",
     "COPY ({Q}) TO 'files/{N}.csv'",
     "COPY ({Q}) TO 'files/same.json' (FORMAT json)",
@@ -119,7 +119,7 @@ SCRIPTS = [
     "COPY (SELECT n, {F} AS f FROM log WHERE {C}) TO 'files/parts' (FORMAT csv, PARTITION_BY n, APPEND)",
     "CREATE OR REPLACE VIEW w AS {S}; {R}; DESCRIBE w",
     "CREATE VIEW v{N} AS {S}; CREATE OR REPLACE VIEW w AS FROM v{N}; CREATE TABLE c{N} AS {R}; FROM c{N}",
-    "CREATE TEMP VIEW v{N} (f, g) AS SELECT {F}, {G} FROM log WHERE {C}; SELECT g, (SELECT max({I}) FROM log WHERE {D}) FROM v{N}",
+    "CREATE TEMP VIEW v{N} (f, g) AS SELECT {F}, {G} FROM log WHERE {C}; SELECT g, (SELECT max(n) FROM log WHERE {D}) FROM v{N}",
     "CREATE VIEW v{N} AS {Q}; COPY v{N} TO 'files/{N}.csv' (DELIMITER '|')",
     "SET VARIABLE most = (SELECT max({I}) FROM log WHERE {C}); SELECT getvariable('most')",
 ]
@@ -258,7 +258,8 @@ def random_script(rng: random.Random, without_clashes: bool) -> str:
 def written_lines() -> list[str]:
     """The script itself reads its Parquet files. The files of a partition have random names."""
     paths = [path for path in Path("files").rglob("*.*") if path.suffix != ".parquet"]
-    return sorted(f"{path.parent if '=' in str(path) else path}: {line}" for path in paths for line in path.read_text().splitlines())
+    names = {path: path.parent if "=" in str(path) else path for path in paths}
+    return sorted(f"{names[path]}: {line}" for path in paths for line in path.read_text().splitlines())
 
 
 def outcome(command: list[str], released: bool) -> tuple[int, str, list[list[str]], list[str]]:
