@@ -11,6 +11,7 @@
 
 #define SC_EDIT_UNKNOWN "sc_no_such_name"
 #define SC_EDIT_COMPARISONS "< <= = == >= > <> !="
+#define SC_EDIT_QUERY_STARTS "SELECT FROM WITH VALUES TABLE PIVOT UNPIVOT DESCRIBE SUMMARIZE"
 #define SC_EDIT_SET_OPERATORS "UNION INTERSECT EXCEPT"
 
 enum sc_clause {
@@ -66,7 +67,7 @@ struct sc_edit {
 #define SC_EDIT_EACH_IN_SCRIPT(e, at) for (size_t at = 1; (at) + 1 < (e)->count; (at)++)
 
 /* edit_parse.c */
-int sc_edit_open(struct sc_edit *e, struct sc_sql *sql, struct sc_err *err);
+int sc_edit_open(struct sc_edit *e, struct sc_sql *sql, const char *script, struct sc_err *err);
 void sc_edit_close(struct sc_edit *e);
 bool sc_edit_next_statement(struct sc_edit *e);
 /* Whether the token is one of the keywords or symbols in WORDS, which spaces separate. AT may be
@@ -114,6 +115,9 @@ void sc_edit_put(const struct sc_edit *e, size_t first, size_t end, struct sc_db
 bool sc_edit_binds(struct sc_edit *e);
 /* Binds TEXT, and releases it. NULL if it is not valid; otherwise the caller destroys the result. */
 duckdb_prepared_statement sc_edit_prepare(struct sc_edit *e, struct sc_db_text *text);
+/* Gives each item after PIVOT ... ON a list of values, which makes it a SELECT that reads the same
+ * fields, and binds without a scan. Returns whether the statement has a PIVOT. */
+bool sc_edit_add_pivot_values(struct sc_edit *e);
 /* Changes that a trial may take back. Every sc_edit_save needs an sc_edit_restore or a free. */
 struct sc_edit_token *sc_edit_save(struct sc_edit *e);
 void sc_edit_restore(struct sc_edit *e, struct sc_edit_token *saved);
