@@ -137,6 +137,9 @@ poll() { # RESPONSE
 	sparse_copy copy
 	healthy '{"n":1}' sc-sql -q t --since 1d 'SELECT count(*) AS n FROM log'
 	healthy '{"n":3}' sc-sql -q copy 'SELECT count(*) AS n FROM log'
+	healthy '{"msg":"10"}' sc-sql -q t 'SELECT msg FROM log ORDER BY sc_time DESC LIMIT 1'
+	add cased '{"e":1,"E":2}'
+	healthy '' sc-sql -q cased --infer --allow-dir . "COPY (FROM log) TO 'cased.csv'"
 }
 
 @test "a script that reads all lines of a row" {
