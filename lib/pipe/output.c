@@ -182,10 +182,23 @@ int sc_output_put(struct sc_output *o, struct sc_span line, uint64_t offset, str
 	return 0;
 }
 
+/* The next sync covers all that is kept, so one mark is enough for it. That leaves a mark for each
+ * buffered line, any of which may be the last to fit on the disk. */
+static void merge_kept_marks(struct sc_output *o)
+{
+	(void)sc_output_taken(o); /* the synced lines count even if the next sync fails */
+	while (o->count > 1 && o->marks[(o->first + 1) % MARKS].end <= o->kept) {
+		o->first = (o->first + 1) % MARKS;
+		o->count--;
+	}
+}
+
 static void update_kept(struct sc_output *o)
 {
 	if (o->position > o->kept && !sc_append_is_lost(o->fd))
 		o->kept = o->position;
+	if (o->kind == FILE_)
+		merge_kept_marks(o);
 }
 
 /*
@@ -220,7 +233,7 @@ int sc_output_put_run(struct sc_output *o, const struct sc_run *run, struct sc_e
 	bool is_direct = !sc_output_polls(o) && !o->buf.len && rest.len >= DIRECT_MIN_BYTES;
 	int rc = is_direct ? put_direct(o, rest, err) : sc_output_put(o, rest, 0, err);
 
-	if (rc < 0)
+	if (rc < 0 || sc_output_empty(o)) /* a run that is written needs only its last mark */
 		return rc;
 	for (uint64_t offset = run->first; offset < run->last && o->count < MARKS; offset++) {
 		sc_span_split(&rest, '\n');

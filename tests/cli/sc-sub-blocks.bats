@@ -226,3 +226,18 @@ bytes_sent() { # COMMAND...: nearly all of them go to libwebsockets
 	wait_for stream '.dropped_slow == 1'
 	stop sub KILL
 }
+
+@test "a long replay that fills its file resumes without repeating a row" {
+	local agent
+
+	sc-log create t
+	seq -f '"%020.0f"' 150000 | sc-log append -q t
+	sc-log read t >want
+	serve server t
+	for agent in '' --user-agent=frames; do
+		echo 0 >cursor
+		run -74 bash -c 'ulimit -f 4000 && exec sc-sub "$@" >got' - "$url/t" --cursor cursor --until-end ${agent:+"$agent"}
+		sc-sub "$url/t" --cursor cursor --until-end >>got
+		cmp got want
+	done
+}
