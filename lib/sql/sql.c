@@ -272,8 +272,8 @@ static int run_statement(struct sc_sql *sql, duckdb_extracted_statements stateme
 }
 
 /*
- * A sort over a UNION, as in our views, can run out of memory before DuckDB decides to spill. Only
- * this debugging setting makes it spill from the start; DuckDB 2.0 has no ordinary one for that.
+ * A sort or join over a UNION, as in our views, can run out of memory before DuckDB decides to spill.
+ * Only this debugging setting makes it spill from the start; DuckDB 2.0 has no ordinary one for that.
  */
 static bool force_spilling(struct sc_sql *sql)
 {
@@ -315,14 +315,6 @@ static int recover(struct sc_sql *sql, int rc, struct sc_err *err)
 	return changed ? 0 : rc;
 }
 
-static bool may_sort(const char *script)
-{
-	for (struct sc_sql_token t = sc_sql_token(script); t.kind; t = sc_sql_token(t.end))
-		if (sc_sql_token_is(t, "ORDER OVER ASOF"))
-			return true;
-	return false;
-}
-
 static void begin_attempt(struct sc_sql *sql)
 {
 	sc_bytes_clear(&sql->message);
@@ -338,7 +330,7 @@ static int run_statements(struct sc_sql *sql, const char *query, struct sc_err *
 	bool may_narrow = true;
 
 	sc_statement_read(sql, query);
-	if (sql->current.writes_pipe && may_sort(sql->script)) /* it gets no second attempt */
+	if (sql->current.writes_pipe) /* it gets no second attempt */
 		force_spilling(sql);
 	for (int i = 0; rc >= 0 && i < count;) {
 		const bool narrows_all = count > 1 && i == 0 && may_narrow && sc_narrow_begin(sql);

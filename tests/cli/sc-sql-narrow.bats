@@ -128,6 +128,13 @@ remove_second_segment() {
 	done
 }
 
+@test "a COPY of a large join to a pipe spills, since it gets no second attempt" {
+	fill
+	query='SELECT a.msg x, b.msg y FROM log a JOIN log b USING (litelink_offset)'
+	sc-sql t --threads 1 --memory 32MiB "COPY ($query) TO '/proc/self/fd/1'" | cut -c-30 >got
+	[[ $(head -1 got) == x,y && $(wc -l <got) -eq 20001 ]]
+}
+
 @test "COPY warns of a generated name in its file" {
 	echo '{"e":1,"E":2}' | sc-log append -q --create x
 	for source in log '(SELECT * FROM log)'; do
