@@ -30,6 +30,7 @@ static struct script {
 	int began_ms, ended_ms; /* the last outage */
 	struct sc_watch_action discarded;
 	char recorded[256];
+	void (*observe)(const struct sc_watch_action *action); /* or NULL */
 } s;
 
 static inline void note_action(const struct sc_watch_action *a)
@@ -37,6 +38,8 @@ static inline void note_action(const struct sc_watch_action *a)
 	const size_t len = strlen(s.recorded);
 
 	s.actions[a->type]++;
+	if (s.observe)
+		s.observe(a);
 	if (a->type == SC_WATCH_OUTAGE)
 		s.began_ms = (int)(a->began_us / 1000 - EPOCH_MS);
 	if (a->type == SC_WATCH_OUTAGE || a->type == SC_WATCH_EXTEND)

@@ -1,4 +1,4 @@
-/* The standby's decisions, on small scripted feeds. See also tests/interop/standbysim.c. */
+/* The standby's decisions, on short scripts. See also feeds_test.c and tests/interop/standbysim.c. */
 #include "script.h"
 
 #define PLAY_FINE(MS) CHECK_INT(play(MS), 0)
@@ -364,6 +364,225 @@ TEST(one_busy_channel_that_differs_gives_a_warning_and_an_outage_at_a_switch)
 	CHECK_OUTAGES(0);
 	CHECK_INT(s.actions[SC_WATCH_WARN], 1);
 	switch_with_outages(1);
+}
+
+TEST(a_slow_queue_that_gives_each_connection_another_kind_is_no_silent_channel)
+{
+	connect_both();
+	add_channel(BOTH, "{\"status\":#}", 2000);
+	add_channel(ACTIVE, TRADE, 4000);
+	add_channel(STANDBY, BOOK, 4000);
+	CHECK_INT(play(150000), STANDBY);
+	CHECK_OUTAGES(1);
+	CHECK(s.began_ms <= 500);
+}
+
+TEST(a_busy_feed_that_pauses_a_little_later_on_the_standby_causes_no_switch)
+{
+	get_ready(TRADE)->to = STANDBY;
+	PLAY_FINE(500);
+	s.channels->to = 0;
+	PLAY_FINE(10000);
+}
+
+TEST(a_constant_message_that_the_standby_once_lacked_is_recorded_after_a_switch)
+{
+	get_ready(TRADE);
+	emit(BOTH, "tick");
+	emit(ACTIVE, "tick");
+	PLAY_FINE(1000);
+	switch_with_outages(0);
+	emit(ACTIVE, "tick");
+	CHECK_STR(s.recorded, "tick;");
+}
+
+TEST(a_price_that_the_standby_once_lacked_may_return_after_a_switch)
+{
+	get_ready(TRADE);
+	emit(ACTIVE, "price 1");
+	emit(BOTH, "price 2");
+	PLAY_FINE(1000);
+	switch_with_outages(0);
+	emit(ACTIVE, "price 1");
+	CHECK_STR(s.recorded, "price 1;");
+}
+
+static void emit_full_book(int to, bool is_row)
+{
+	static char text[1 << 20];
+	struct sc_watch_message m = { .key = (uint64_t)++s.serial << 32,
+				      .payload = sc_span(text, sizeof(text)),
+				      .is_row = is_row };
+
+	snprintf(text, sizeof(text), "%d", s.serial);
+	for (enum sc_side side = 0; side <= SC_SIDE_STANDBY; side++)
+		if (to & 1 << side)
+			TELL(side, SC_WATCH_MESSAGE, .message = &m);
+}
+
+TEST(full_books_on_a_timer_do_not_fill_the_standby)
+{
+	get_ready(TRADE);
+	for (int i = 0; i < 30; i++) {
+		emit_full_book(ACTIVE, true);
+		emit_full_book(STANDBY, true);
+		PLAY_FINE(1000);
+	}
+}
+
+TEST(full_books_that_were_too_large_to_keep_give_no_empty_rows)
+{
+	connect_both();
+	add_channel(BOTH, TRADE, 100);
+	for (int i = 0; i < 3; i++)
+		emit_full_book(STANDBY, true);
+	add_channel(STANDBY, "\x01#", 2000); /* all binary messages are one kind */
+	CHECK_INT(play(20000), ACTIVE);
+	switch_with_outages(1);
+	CHECK(s.recorded[0] && s.recorded[0] != ';' && !strstr(s.recorded, ";;"));
+}
+
+TEST(full_books_are_kept_through_a_stall_in_the_opening)
+{
+	int before;
+
+	connect_both();
+	add_channel(BOTH, TRADE, 100);
+	for (int i = 0; i < 4; i++)
+		emit_full_book(BOTH, true);
+	PLAY_FINE(4000);
+	s.channels->to = STANDBY;
+	before = s.serial;
+	for (int i = 0; i < 4; i++)
+		emit_full_book(STANDBY, true);
+	CHECK_INT(play(10000), ACTIVE);
+	switch_with_outages(0);
+	CHECK_INT(s.actions[SC_WATCH_RECORD], s.serial - before);
+}
+
+TEST(a_silent_channel_that_the_filter_drops_does_not_fill_the_standby)
+{
+	get_ready(TRADE);
+	for (int i = 0; i < 20; i++) {
+		emit_full_book(STANDBY, false);
+		PLAY_FINE(12000);
+	}
+}
+
+TEST(a_notice_that_greets_only_a_second_login_is_not_recorded)
+{
+	connect_both();
+	add_channel(BOTH, TRADE, 100);
+	PLAY_FINE(800);
+	emit(STANDBY, "other session #");
+	PLAY_FINE(2500);
+	switch_with_outages(0);
+	CHECK_STR(s.recorded, "");
+}
+
+TEST(a_few_notices_to_the_standby_are_no_silent_channel)
+{
+	static const int pauses_ms[][3] = { { 0, 2500, 10000 }, { 500, 500, 10000 } };
+
+	for (size_t i = 0; i < SC_COUNT(pauses_ms); i++) {
+		get_ready(TRADE);
+		for (size_t n = 0; n < SC_COUNT(pauses_ms[i]); n++) {
+			emit(STANDBY, "notice #");
+			PLAY_FINE(pauses_ms[i][n]);
+		}
+	}
+}
+
+TEST(a_pong_just_before_a_switch_is_not_recorded)
+{
+	get_ready(TRADE);
+	emit(STANDBY, "{\"pong\":#}");
+	PLAY_FINE(1000);
+	switch_with_outages(0);
+	CHECK_STR(s.recorded, "");
+}
+
+TEST(updates_from_before_the_recorded_snapshot_are_not_recorded_with_a_silent_channel)
+{
+	connect_both();
+	add_channel(BOTH, TRADE, 300);
+	add_channel(BOTH, "{\"status\":#}", 100);
+	PLAY_FINE(1500);
+	s.channels->to = STANDBY;
+	emit(STANDBY, SNAPSHOT);
+	emit(STANDBY, BOOK);
+	emit(STANDBY, BOOK);
+	PLAY_FINE(500);
+	emit(ACTIVE, SNAPSHOT);
+	CHECK_INT(play(20000), ACTIVE);
+	switch_with_outages(1);
+	CHECK(strstr(s.recorded, "trades") && !strstr(s.recorded, "book"));
+}
+
+TEST(a_new_kind_of_message_in_a_silent_channel_is_recorded)
+{
+	struct channel *trades;
+
+	get_ready(BOOK);
+	trades = add_channel(BOTH, TRADE, 2000);
+	PLAY_FINE(10000);
+	trades->to = STANDBY;
+	emit(STANDBY, "trade cancelled #");
+	CHECK_INT(play(10000), ACTIVE);
+	switch_with_outages(0);
+	CHECK(strstr(s.recorded, "cancelled"));
+}
+
+TEST(a_periodic_channel_that_stops_after_a_private_notice_is_no_queue)
+{
+	connect_both();
+	add_channel(BOTH, TRADE, 1000);
+	add_channel(BOTH, BOOK, 1000);
+	PLAY_FINE(15000);
+	emit(ACTIVE, "notice #");
+	s.channels->to = STANDBY;
+	CHECK_INT(play(6000), ACTIVE);
+}
+
+TEST(a_ticker_that_skips_a_value_at_a_switch_is_no_gap)
+{
+	get_ready(TRADE);
+	add_channel(BOTH, "ticker #", 2000);
+	PLAY_FINE(11000);
+	emit(ACTIVE, "ticker #");
+	switch_with_outages(0);
+	PLAY_FINE(15000);
+	CHECK_OUTAGES(0);
+}
+
+TEST(a_ticker_stays_outdated_when_the_active_connection_begins_to_lag)
+{
+	get_ready("trade #");
+	PLAY_FINE(60000);
+	emit(STANDBY, "ticker #");
+	PLAY_FINE(300);
+	emit(ACTIVE, "ticker #");
+	PLAY_FINE(500);
+	s.channels->to = 0;
+	emit(STANDBY, "trade 1");
+	PLAY_FINE(2000);
+	emit(ACTIVE, "trade 1");
+	switch_with_outages(0);
+	CHECK_STR(s.recorded, "");
+}
+
+TEST(a_ticker_that_a_short_pause_of_the_standby_delayed_is_outdated)
+{
+	get_ready(TRADE);
+	PLAY_FINE(60000);
+	s.channels->to = 0;
+	emit(ACTIVE, "ticker 2");
+	PLAY_FINE(500);
+	emit(STANDBY, "ticker 1");
+	s.channels->to = BOTH;
+	PLAY_FINE(1000);
+	switch_with_outages(0);
+	CHECK_STR(s.recorded, "");
 }
 
 TEST(memory_is_bounded)
