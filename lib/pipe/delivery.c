@@ -269,6 +269,8 @@ static int set_up(struct sc_delivery *d, const struct sc_delivery_options *o, st
 	sink.exec.cursor = d->cursor;
 	if (rc == 0)
 		rc = sc_sink_new(d->pipe->loop, &sink, &d->pipe->sink, err);
+	if (rc == 0 && d->cursor && sc_sink_output(d->pipe->sink))
+		sc_output_count_exactly(sc_sink_output(d->pipe->sink));
 	if (rc == 0)
 		rc = sc_timer_new(d->pipe->loop, on_save, d, &d->save_timer, err);
 	if (rc == 0)

@@ -18,10 +18,7 @@
 #include "base/sync.h"
 #include "cli/append.h"
 
-/* One mark a line: a pipe of 64 KiB and our buffer hold fewer lines than this unless they are
- * under 18 bytes; then neighbours share a mark, which only makes the cursor follow a little
- * later. */
-#define MARKS (1u << 16)
+#define MARKS_MIN (1u << 16)
 #define DIRECT_MIN_BYTES (64u << 10) /* shorter runs share a write */
 
 enum kind { PIPE, SOCKET, FILE_, TERMINAL, DEVICE };
@@ -43,9 +40,9 @@ struct sc_output {
 	uint64_t settled;  /* those of them that were synced */
 	uint64_t taken_offset;
 	int direct_errnum; /* of put_direct; a second attempt might hide the loss */
-	bool finishing, backlogged, mid_line, has_synced;
-	struct mark *marks;
-	size_t first, count;
+	bool finishing, backlogged, mid_line, has_synced, is_exact;
+	struct mark *marks; /* a ring; its size is a power of two */
+	size_t first, count, cap;
 };
 
 static int write_error(const struct sc_output *o, int errnum, struct sc_err *err)
@@ -90,7 +87,8 @@ int sc_output_open(int fd, const char *name, struct sc_output **ret_output, stru
 	o = sc_calloc(1, sizeof(*o));
 	if (!o)
 		return sc_err_nomem(err, "cannot open output");
-	o->marks = sc_malloc(MARKS * sizeof(*o->marks));
+	o->cap = MARKS_MIN;
+	o->marks = sc_malloc(o->cap * sizeof(*o->marks));
 	if (!o->marks) {
 		free(o);
 		return sc_err_nomem(err, "cannot open output");
@@ -141,20 +139,47 @@ int sc_output_fd(const struct sc_output *o)
 	return o->own_fd >= 0 ? o->own_fd : o->fd;
 }
 
+void sc_output_count_exactly(struct sc_output *o)
+{
+	o->is_exact = true;
+}
+
+static struct mark *mark_at(const struct sc_output *o, size_t index)
+{
+	return &o->marks[(o->first + index) & (o->cap - 1)];
+}
+
+static void drop_mark(struct sc_output *o)
+{
+	o->first = (o->first + 1) & (o->cap - 1);
+	o->count--;
+}
+
+/* The ring grows only for what the buffer and a pipe hold: lines of a deleted file never count. */
+static bool reserve_mark(struct sc_output *o)
+{
+	const uint64_t buffer_start = o->position - o->written;
+
+	if (o->count < o->cap)
+		return true;
+	if (!o->is_exact || mark_at(o, 0)->end + SC_OUTPUT_BUFFER < buffer_start)
+		return false;
+	if (SC_ARRAY_RESERVE(o->marks, o->cap, 2 * o->count) < 0)
+		return false;
+	memcpy(o->marks + o->count, o->marks, o->first * sizeof(*o->marks));
+	return true;
+}
+
 /* The line of OFFSET ends FOLLOWING bytes before the buffer does. */
 static void add_mark(struct sc_output *o, uint64_t offset, size_t following)
 {
-	uint64_t end = o->position + (o->buf.len - o->written) - following;
+	const uint64_t end = o->position + (o->buf.len - o->written) - following;
+	const bool has_line = !o->count || mark_at(o, o->count - 1)->end != end;
 
-	if (o->count == MARKS) { /* shared: the earlier line waits for the later one */
-		struct mark *last = &o->marks[(o->first + o->count - 1) % MARKS];
-
-		last->end = end;
-		last->offset = offset;
-		return;
-	}
-	o->marks[(o->first + o->count) % MARKS] = (struct mark){ end, offset };
-	o->count++;
+	/* Otherwise it takes over the last mark, whose row then waits for this one. */
+	if (has_line && reserve_mark(o))
+		o->count++;
+	*mark_at(o, o->count - 1) = (struct mark){ end, offset };
 }
 
 void sc_output_mark(struct sc_output *o, uint64_t offset)
@@ -187,10 +212,8 @@ int sc_output_put(struct sc_output *o, struct sc_span line, uint64_t offset, str
 static void merge_kept_marks(struct sc_output *o)
 {
 	(void)sc_output_taken(o); /* the synced lines count even if the next sync fails */
-	while (o->count > 1 && o->marks[(o->first + 1) % MARKS].end <= o->kept) {
-		o->first = (o->first + 1) % MARKS;
-		o->count--;
-	}
+	while (o->count > 1 && mark_at(o, 1)->end <= o->kept)
+		drop_mark(o);
 }
 
 static void update_kept(struct sc_output *o)
@@ -199,6 +222,8 @@ static void update_kept(struct sc_output *o)
 		o->kept = o->position;
 	if (o->kind == FILE_)
 		merge_kept_marks(o);
+	else if (o->is_exact)
+		(void)sc_output_taken(o); /* frees their marks */
 }
 
 /*
@@ -235,7 +260,7 @@ int sc_output_put_run(struct sc_output *o, const struct sc_run *run, struct sc_e
 
 	if (rc < 0 || sc_output_empty(o)) /* a run that is written needs only its last mark */
 		return rc;
-	for (uint64_t offset = run->first; offset < run->last && o->count < MARKS; offset++) {
+	for (uint64_t offset = run->first; offset < run->last && reserve_mark(o); offset++) {
 		sc_span_split(&rest, '\n');
 		add_mark(o, offset, rest.len);
 	}
@@ -384,8 +409,7 @@ uint64_t sc_output_taken(struct sc_output *o)
 		taken--; /* so that a line's end must have been passed, not only reached */
 	while (o->count > 0 && o->marks[o->first].end <= taken) {
 		o->taken_offset = o->marks[o->first].offset;
-		o->first = (o->first + 1) % MARKS;
-		o->count--;
+		drop_mark(o);
 	}
 	return o->taken_offset;
 }

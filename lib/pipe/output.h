@@ -61,6 +61,8 @@ int sc_output_fd(const struct sc_output *output);
 /* Offset of the last line that the reader is done with, as said above; 0 = none yet. Never
  * sinks. */
 uint64_t sc_output_taken(struct sc_output *output);
+/* Makes that exact for a cursor. Otherwise it lags if over 65,536 lines come between two calls. */
+void sc_output_count_exactly(struct sc_output *output);
 /* Everything is out, and nothing of it waits for the reader. */
 bool sc_output_all_taken(const struct sc_output *output);
 /* No more lines come: the last one counts as soon as it was taken. */

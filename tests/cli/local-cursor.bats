@@ -118,3 +118,12 @@ at() { [[ $(cat c) == "$1" ]]; }
 	job --exec-rows 40000 --exec cat | cmp - <(seq 1 300000)
 	at 300000
 }
+
+@test "a cursor is exact however many short rows were buffered when the output failed" {
+	yes 1 | head -n 400000 | sc-log append -q --create short
+	run -74 bash -c 'ulimit -f 500; sc-log read short --payload --cursor file >out'
+	[[ $(<file) -eq 256000 ]]
+	lines out 256000
+	sc-log read short --payload --cursor pipe | dd bs=600001 count=1 iflag=fullblock of=/dev/null
+	[[ $(<pipe) -eq 300000 ]]
+}
