@@ -14,7 +14,7 @@
 #define TRIED "stopped reading"
 #define TERM_MS 500 /* from SIGTERM to SIGKILL */
 #define POLL_MS 5
-#define SETTLE_MS 1000 /* after which even a silent command has created its process groups */
+#define SCAN_MS 1000 /* between two searches for new process groups */
 #define READ_BYTES (64U << 10)
 #define PIPE_BYTES (1 << 20) /* the most that any user may request by default */
 
@@ -45,15 +45,39 @@ static void attach_lifeline(struct sc_feed_command *command, pid_t group)
 	}
 }
 
-static void attach_other_groups(void *arg)
+static void attach_other_groups(struct sc_feed_command *command)
 {
-	struct sc_feed_command *command = arg;
 	pid_t groups[SC_COUNT(command->lifelines)];
 	const size_t count = sc_session_groups(sc_child_pid(command->child), groups,
 					       SC_COUNT(groups));
 
 	for (size_t i = 0; i < count; i++)
 		attach_lifeline(command, groups[i]);
+}
+
+/* A loop around timeout(1) creates any number of groups. */
+static void detach_ended_groups(struct sc_feed_command *command)
+{
+	for (size_t i = command->lifeline_count; i-- > 0;) {
+		int *ends = command->lifelines[i];
+		const pid_t owner = fcntl(ends[0], F_GETOWN);
+
+		if (owner && (kill(owner, 0) == 0 || errno != ESRCH))
+			continue;
+		close(ends[0]);
+		close(ends[1]);
+		command->lifeline_count--;
+		memmove(ends, command->lifelines[command->lifeline_count], 2 * sizeof(*ends));
+	}
+}
+
+static void on_scan(void *arg)
+{
+	struct sc_feed_command *command = arg;
+
+	detach_ended_groups(command);
+	attach_other_groups(command);
+	sc_timer_start(command->timer, SCAN_MS);
 }
 
 void sc_feed_command_heard(struct sc_feed_connection *c)
@@ -185,8 +209,7 @@ int sc_feed_command_start(struct sc_feed_connection *c, struct sc_child_options 
 	if (command->input_fd < 0)
 		rc = sc_err_sys(err, SC_E_IO, errno, "cannot create a pipe for " OPTION);
 	else
-		rc = sc_timer_new(c->pipe->loop, attach_other_groups, command, &command->timer,
-				  err);
+		rc = sc_timer_new(c->pipe->loop, on_scan, command, &command->timer, err);
 	if (rc == 0)
 		rc = sc_child_start(c->pipe->loop, &options, on_exit_of_command, c, &command->child,
 				    err);
@@ -199,7 +222,7 @@ int sc_feed_command_start(struct sc_feed_connection *c, struct sc_child_options 
 	}
 	command->is_started = true;
 	attach_lifeline(command, sc_child_pid(command->child));
-	sc_timer_start(command->timer, SETTLE_MS);
+	sc_timer_start(command->timer, SCAN_MS);
 	sc_client_read_pipe(c->client, ends[0], OPTION);
 	return 0;
 }

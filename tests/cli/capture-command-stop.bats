@@ -53,6 +53,22 @@ groups_end() {
 	groups_end
 }
 
+# The pipes by which the death of process $1 signals a group: those with O_ASYNC.
+has_lifelines() { [[ $(cat "/proc/$1"/fdinfo/* | grep -c '^flags:.*20001$') -eq $2 ]]; }
+
+@test "so does one that starts late, after other groups have ended" {
+	mkfifo first second
+	start capture sc-capture --source-cmd 'timeout 1h sh -c "echo 0; cat first"; cat second; timeout 1h sh linger; :'
+	wait_for has_lifelines "$pid" 2
+	: >first
+	wait_for has_lifelines "$pid" 1
+	: >second
+	wait_for lines capture.out 2
+	wait_for has_lifelines "$pid" 2
+	stop capture KILL
+	groups_end
+}
+
 @test "the leader of another process group forwards the signal, so its child gets no second one" {
 	cat >leader.py <<-'END'
 		import os, signal
