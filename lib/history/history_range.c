@@ -46,6 +46,23 @@ static bool below_log(const struct sc_log_state *state, int64_t when_us)
 	return state->rows_before && (!state->rows || when_us <= state->first_us);
 }
 
+/* An archive that lacks the rows beside DAMAGE includes them in a range. The log knows their times. */
+static uint64_t exclude_neighbours(struct sc_log *log, const struct sc_range *range, bool start,
+				   const struct sc_err *damage, uint64_t bound)
+{
+	const uint64_t beside = start ? damage->first - 1 : damage->last + 1;
+	struct sc_log_point row;
+	struct sc_err ignored;
+
+	if (!damage->first || sc_log_locate(log, beside, &row, &ignored) != 1)
+		return bound;
+	if (start && row.offset < damage->first && row.time_us < range->since_us)
+		return MAX(bound, damage->first);
+	if (!start && row.time_us >= range->until_us)
+		return MIN(bound, row.offset);
+	return bound;
+}
+
 /* The search in the log has met damage, as ERR says. The archive has the same rows and times. */
 static int search_archive(struct sc_history *h, const struct sc_range *range, bool start,
 			  uint64_t *ret_offset, struct sc_err *err)
@@ -56,7 +73,10 @@ static int search_archive(struct sc_history *h, const struct sc_range *range, bo
 		     sc_archive_time_bound(h->archive, range, start, ret_offset, &ignored) == 0 &&
 		     *ret_offset < MIN(kept.next_offset, kept.common_next);
 
-	return found ? 0 : err->code;
+	if (!found)
+		return err->code;
+	*ret_offset = exclude_neighbours(h->log, range, start, err, *ret_offset);
+	return 0;
 }
 
 /* As sc_range_resolve, but the archive answers for a time that lies in damaged rows. */

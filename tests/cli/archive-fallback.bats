@@ -62,3 +62,16 @@ teardown() { sc_teardown; }
 	[[ ! -e $object ]]
 	has_rows t 3000
 }
+
+@test "a time beside a segment that the log has lost excludes the neighbours that the archive has lost" {
+	damage_setup
+	for day in 1 2 3 4 5; do
+		printf '[null,"2020-01-0%sT%s:00:00Z",%s]\n' $day 10 ${day}1 $day 12 ${day}2 | sc-log append -q --create --mirror t
+		sc-seal t --force -A A
+	done
+	rm "$(segment A/t 3)" "$(segment t 5)" "$(segment A/t 7)"
+	rm t/index.mdb # which has the lost segment's times
+	set -- t 'SELECT count(*) n FROM log'
+	prints <(echo '{"n":2}') sc-sql "$@" --since 2020-01-03 --until 2020-01-04
+	prints <(echo '{"n":4}') sc-sql "$@" --since 2020-01-02T11:00Z --until 2020-01-04T11:00Z
+}
