@@ -11,6 +11,7 @@
 void sc_archive_record_done(struct sc_archive_record *record)
 {
 	sc_ranges_done(&record->held);
+	sc_ranges_done(&record->pieces);
 	sc_ranges_done(&record->lost);
 	*record = (struct sc_archive_record){ .epoch = 0 };
 }
@@ -69,6 +70,8 @@ int sc_archive_record_parse(const struct sc_log *log, struct sc_span text,
 	rc = sc_ranges_parse(&record->held, &root, "held", err);
 	if (rc == 0 && !sc_json_get_u64(&root, "end", &record->end) && record->held.count)
 		record->end = record->held.items[record->held.count - 1].next;
+	if (rc == 0)
+		rc = sc_ranges_parse(&record->pieces, &root, "pieces", err);
 	return rc < 0 ? rc : sc_ranges_parse(&record->lost, &root, "lost", err);
 }
 
@@ -103,6 +106,8 @@ int sc_archive_record_text(const struct sc_log *log, const struct sc_archive_rec
 		sc_jsonw_u64(sc_jsonw_newline(&w), "expiring", record->expiring);
 	if (record->lost.count)
 		sc_ranges_put(&record->lost, &w, "lost");
+	if (record->pieces.count)
+		sc_ranges_put(&record->pieces, &w, "pieces");
 	sc_ranges_put(&record->held, &w, "held");
 	sc_meta_put_checksum(&w, out);
 	return sc_jsonw_finish_line(&w) < 0 ? sc_err_nomem(err, "cannot record the archive") : 0;

@@ -35,6 +35,7 @@ struct sc_archive_record {
 	uint64_t expiring;     /* rows below it were deleted there, perhaps before its floor was raised */
 	struct sc_ranges held; /* shown to be there, expired there, or accepted as lost */
 	struct sc_ranges lost; /* missing there, whatever `held` says */
+	struct sc_ranges pieces; /* for reports: shipped, and deleted from the log before a seal */
 	/* Of the store's record, or 0. */
 	uint64_t shared_epoch, shared_url_hash;
 };

@@ -111,8 +111,15 @@ fill() {
 	reported '.next | startswith("to lose no row, free 64 KiB")'
 	truncate -s -64K small/ballast
 	follow sc-seal 's/;.*//; s/DIR/A/'
+	evicted="offsets 1 to $(wc -l <stored) are only in the archive"
+	sc-log info small/t | grep "$evicted"
 	long_rows 500 | sc-log append small/t >>stored
 	sc-catchup small/t | cmp - stored
+	sc-seal small/t --archive A --force
+	sc-log read small/t --count 1 2>&1 | grep "$evicted"
+	long_rows 1 | sc-log append -q small/t
+	sc-seal small/t --archive A --force --keep-archive 1B
+	sc-log info small/t --json | jq -e '.archive.only == []'
 }
 
 @test "the check passes with a reminder to seal" {

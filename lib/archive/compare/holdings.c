@@ -77,6 +77,32 @@ static uint64_t expired_end(const struct sc_archive *archive)
 	return archive->epoch.floor;
 }
 
+/* RECORDED takes over the memory of NOW. */
+static void replace_ranges(struct sc_archive *archive, struct sc_ranges *recorded,
+			   struct sc_ranges now)
+{
+	const size_t bytes = now.count * sizeof(*now.items);
+
+	if (now.count != recorded->count ||
+	    (bytes && memcmp(now.items, recorded->items, bytes) != 0))
+		archive->holdings->unsaved = true;
+	sc_ranges_done(recorded);
+	*recorded = now;
+}
+
+/* Rows that the log or a segment has are omitted, so a routine shipment changes nothing. */
+static int update_pieces(struct sc_archive *archive, struct sc_err *err)
+{
+	struct sc_ranges pieces = { .items = NULL };
+	int rc = sc_archive_add_ranges(&pieces, &archive->ships, err);
+
+	sc_ranges_clip(&pieces, 0, sc_settings_of(archive->log)->floor.offset);
+	if (rc == 0)
+		rc = sc_ranges_remove_all(&pieces, &archive->record.held, err);
+	replace_ranges(archive, &archive->record.pieces, pieces);
+	return rc;
+}
+
 int sc_holdings_save(struct sc_archive *archive, struct sc_err *err)
 {
 	struct sc_archive_record *record = &archive->record;
@@ -102,12 +128,10 @@ int sc_holdings_save(struct sc_archive *archive, struct sc_err *err)
 	if (rc == 0)
 		rc = sc_archive_add_ranges(&lost, unseen, err);
 	archive->holdings->unsaved |= archive->relocated || record->unchecked ||
-				      start != record->start || end != record->end ||
-				      lost.count != record->lost.count ||
-				      (lost.count && memcmp(lost.items, record->lost.items,
-							    lost.count * sizeof(*lost.items)) != 0);
-	sc_ranges_done(&record->lost);
-	record->lost = lost;
+				      start != record->start || end != record->end;
+	replace_ranges(archive, &record->lost, lost);
+	if (rc == 0)
+		rc = update_pieces(archive, err);
 	if (record->expiring && record->expiring <= archive->epoch.floor) {
 		record->expiring = 0;
 		archive->holdings->unsaved = true;

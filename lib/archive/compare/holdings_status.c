@@ -230,15 +230,16 @@ static int fill_status(struct sc_log *log, struct sc_archive_record *record, uin
 	return rc;
 }
 
-/* The record counts an accepted loss as held. */
-static int remove_accepted(const struct sc_log *log, struct sc_ranges *rows, struct sc_err *err)
+/* The record counts an accepted loss as held, and the name of a piece can span dropped rows. */
+static int remove_given_up(const struct sc_log *log, struct sc_ranges *rows, struct sc_err *err)
 {
 	struct sc_losses losses = { .latest_us = 0 };
-	const struct sc_ranges *accepted = &losses.rows[SC_LOSS_ACCEPTED];
 	int rc = sc_losses_read(log, &losses, err);
 
-	for (size_t i = 0; rc == 0 && i < accepted->count; i++)
-		rc = sc_ranges_remove(rows, accepted->items[i].first, accepted->items[i].next, err);
+	if (rc == 0)
+		rc = sc_ranges_remove_all(rows, &losses.rows[SC_LOSS_ACCEPTED], err);
+	if (rc == 0)
+		rc = sc_ranges_remove_all(rows, &losses.rows[SC_LOSS_DROPPED], err);
 	sc_losses_done(&losses);
 	return rc;
 }
@@ -257,7 +258,9 @@ int sc_holdings_only_archived(struct sc_log *log, struct sc_archive_record *reco
 		next = lost ? MIN(held->next, MAX(at, lost->first)) : held->next;
 		rc = sc_ranges_add(only, at, MIN(next, floor), err);
 	}
-	return rc < 0 ? rc : remove_accepted(log, only, err);
+	if (rc == 0)
+		rc = sc_ranges_add_all(only, &record->pieces, err);
+	return rc < 0 ? rc : remove_given_up(log, only, err);
 }
 
 int sc_archive_status(struct sc_log *log, struct sc_archive_status *ret_status, struct sc_err *err)

@@ -258,7 +258,7 @@ static int start_over(struct sc_archive *archive, struct sc_err *err)
 	const int rc = warn_of_rows_left(archive, err);
 
 	record->url[0] = record->owner[0] = 0;
-	record->start = record->expiring = 0;
+	record->start = record->expiring = record->pieces.count = 0;
 	record->end = record->held.count = record->lost.count = archive->unseen.count = 0;
 	archive->relocated = false;
 	return rc;

@@ -62,6 +62,15 @@ int sc_ranges_remove(struct sc_ranges *set, uint64_t first, uint64_t next, struc
 	return rc;
 }
 
+int sc_ranges_remove_all(struct sc_ranges *set, const struct sc_ranges *less, struct sc_err *err)
+{
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < less->count; i++)
+		rc = sc_ranges_remove(set, less->items[i].first, less->items[i].next, err);
+	return rc;
+}
+
 void sc_ranges_clip(struct sc_ranges *set, uint64_t first, uint64_t next)
 {
 	size_t kept = 0;

@@ -20,6 +20,7 @@ void sc_ranges_done(struct sc_ranges *set);
 int sc_ranges_add(struct sc_ranges *set, uint64_t first, uint64_t next, struct sc_err *err);
 int sc_ranges_add_all(struct sc_ranges *set, const struct sc_ranges *more, struct sc_err *err);
 int sc_ranges_remove(struct sc_ranges *set, uint64_t first, uint64_t next, struct sc_err *err);
+int sc_ranges_remove_all(struct sc_ranges *set, const struct sc_ranges *less, struct sc_err *err);
 /* Removes the offsets outside [FIRST, NEXT). */
 void sc_ranges_clip(struct sc_ranges *set, uint64_t first, uint64_t next);
 /* The first range that ends above OFFSET, or NULL. */
