@@ -25,7 +25,6 @@
 #define WARNING_INTERVAL_US 60000000
 #define BUFFER_BYTES (1U << 20)
 #define COMMIT_NOTES_MAX 4096
-#define REPLICATED_BYTES_MAX (4U << 20)
 
 enum mark {
 	NOTE = 'N',
@@ -375,11 +374,20 @@ static int add_outage(struct sc_ledger *l, struct sc_outage *outage, struct sc_b
 	} else {
 		l->extensible = *outage;
 	}
-	if (sc_outage_put(outage, lines) < 0)
-		return SC_E_NOMEM;
-	if (!sc_log_store(*l->log) || l->replicated.len > REPLICATED_BYTES_MAX)
-		return 0;
-	return sc_outage_put_note(outage, &l->replicated);
+	return sc_outage_put(outage, lines);
+}
+
+/* A commit has limited space, so too many are merged, as in the file. */
+static int keep_for_replicas(struct sc_ledger *l, struct sc_span lines, struct sc_err *err)
+{
+	if (SC_BYTES_JOIN(&l->replicated, lines) < 0)
+		return sc_err_nomem(err, TRIED);
+	while (l->replicated.len > SC_OUTAGES_BYTES) {
+		l->replicated_sent = 0;
+		if (sc_outages_normalize(&l->replicated, err) < 0)
+			return SC_E_NOMEM;
+	}
+	return 0;
 }
 
 /* Those up to line LAST. BATCH, which may be NULL, has the rows that are about to be committed. */
@@ -406,6 +414,8 @@ static int write_outages(struct sc_ledger *l, uint64_t last, const struct sc_bat
 		rc = sc_outages_add(*l->log, sc_bytes_span(&lines), err);
 	if (rc == 0 && lines.len)
 		rc = sync_directory(l, err);
+	if (rc == 0 && lines.len && sc_log_store(*l->log))
+		rc = keep_for_replicas(l, sc_bytes_span(&lines), err);
 	drop_due(&l->waiting_outages, last);
 	sc_bytes_done(&lines);
 	return rc;
@@ -439,6 +449,31 @@ static int write_sides(struct sc_ledger *l, uint64_t last, const struct sc_batch
 	return rc;
 }
 
+/* A commit can come long after its rows, so the next leader's outage must not begin at its time. */
+static int put_heard_note(const struct sc_ledger *l, struct sc_bytes *out)
+{
+	struct sc_span rest = sc_bytes_span(&l->waiting_times), text;
+	struct sc_note note = { .name = SC_SPAN(SC_NOTE_HEARD) };
+	char digits[20];
+	uint64_t line;
+
+	note.value = sc_span(digits, sc_u64_digits(digits, l->report->status.heard_us));
+	while (next_due(&rest, l->annotated, &line, &text))
+		note.value = text;
+	return sc_ext_put_note(out, &note);
+}
+
+static int collect_replica_notes(const struct sc_ledger *l, struct sc_bytes *out)
+{
+	struct sc_span rest = sc_bytes_span(&l->replicated);
+	struct sc_outage outage;
+	int rc = sc_log_store(*l->log) && !l->source ? put_heard_note(l, out) : 0;
+
+	while (rc == 0 && sc_outages_next(&rest, &outage))
+		rc = sc_outage_put_note(&outage, out);
+	return rc;
+}
+
 /* A stored cursor or number moves past what was set aside or missed, so that is recorded first. */
 static int annotate(void *arg, const struct sc_batch *batch, struct sc_span *ret_notes,
 		    struct sc_err *err)
@@ -452,7 +487,7 @@ static int annotate(void *arg, const struct sc_batch *batch, struct sc_span *ret
 	sc_bytes_clear(&l->notes);
 	if (rc == 0 && (collect_notes(l, l->annotated, true, &l->notes) < 0 ||
 			collect_interim_notes(l, l->annotated, &l->notes) < 0 ||
-			SC_BYTES_JOIN(&l->notes, sc_bytes_span(&l->replicated)) < 0))
+			collect_replica_notes(l, &l->notes) < 0))
 		rc = sc_err_nomem(err, TRIED);
 	*ret_notes = sc_bytes_span(&l->notes);
 	return rc;
@@ -626,8 +661,27 @@ void sc_ledger_init(struct sc_ledger *l, struct sc_log **log, struct sc_feed_rep
 	in->arg = l;
 }
 
+/* No commit has carried those that earlier runs stored after the last row. The check reports an
+ * unreadable file. */
+static void load_unsent_outages(struct sc_ledger *l)
+{
+	struct sc_bytes text = SC_OUTAGES_TEXT;
+	struct sc_log_state state;
+	struct sc_outage o;
+	int rc = sc_log_state(*l->log, &state, NULL);
+
+	if (rc == 0)
+		rc = sc_outages_load(*l->log, &text, NULL);
+	for (struct sc_span rest = sc_bytes_span(&text); rc == 0 && sc_outages_next(&rest, &o);)
+		if (sc_outage_reach(&o) >= state.next_offset)
+			rc = sc_outage_put(&o, &l->replicated);
+	sc_bytes_done(&text);
+}
+
 void sc_ledger_start(struct sc_ledger *l)
 {
+	if (sc_log_store(*l->log))
+		load_unsent_outages(l);
 	if (!l->source)
 		l->deaf_us = sc_feed_report_start(l->report, *l->log);
 }

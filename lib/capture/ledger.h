@@ -61,7 +61,7 @@ struct sc_ledger {
 		waiting_receipts;      /* each entry has its line */
 	struct sc_bytes interim_notes; /* likewise: the last line of its message */
 	struct sc_bytes notes;         /* of the current commit */
-	struct sc_bytes replicated;    /* outages, as notes for the next commit */
+	struct sc_bytes replicated;    /* lines of outages, for the next commit */
 	size_t replicated_sent;        /* bytes of those that the current commit has */
 	uint64_t annotated;            /* its last line */
 	struct sc_bytes records;       /* for the side file */

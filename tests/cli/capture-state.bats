@@ -64,6 +64,25 @@ expire() {
 	[[ $(outages b/t 'select(.kind == "gap") | .next_offset') == '[3,4]' ]]
 }
 
+@test "replicas get the outages of a run that stored no row" {
+	replication_setup
+	set -- --log a/t --store "$store" --sequence . --map 'select(. != 5)' --exit-on-close 1000
+	sc-capture "$@" --source-cmd 'echo 1'
+	run -1 sc-capture "$@" --source-cmd 'echo 5'
+	sc-capture "${@:1:4}" --source-cmd 'echo 6' --count 1
+	update b
+	has b/t/outages.jsonl '5 follows 1'
+}
+
+@test "replicas get more gaps than fit in a commit as merged ones" {
+	replication_setup
+	run -1 sc-capture -q --log a/t --store "$store" --sequence . --map 'select(. == 1 or . == 60001)' \
+		--source-cmd 'seq 1 2 60001' --count 30001
+	update b
+	has b/t/outages.jsonl '60001 follows 59999'
+	has b/t/outages.jsonl merged
+}
+
 @test "a restart is a gap only if numbers are missing, also when the rows lack them" {
 	feed text 1 next text 2 next text 9
 	set -- --sequence . --map '"x"' --log t -n 1

@@ -3,6 +3,7 @@
 # shellcheck disable=SC2154,SC2016 # common.bash sets ended, pid and url; jq and sh expand the others
 
 load ../lib/common
+load replication
 
 setup() { sc_setup; }
 teardown() { sc_teardown; }
@@ -112,6 +113,24 @@ record() {
 		has client.err '20 more messages were not processed'
 		run -2 sc-log check --levels t
 	done
+}
+
+# check_interruption NEXT_LOG OPTION...: the rows 1 and 2 are committed only at the stop.
+check_interruption() {
+	local sent_us began
+
+	record 20 --map "$HANGS_AT_3" "${@:2}"
+	sent_us=$(date +%s%6N)
+	stop client
+	sc-capture --source-cmd 'echo 21' --count 1 --log "$@"
+	began=$(jq -rs 'map(select(.next_offset == 3))[0].began' "$1/outages.jsonl")
+	(($(date -d "$began" +%s%6N) < sent_us))
+}
+
+@test "with --log, interrupted messages lie in the next outage, also on another node" {
+	replication_setup
+	check_interruption t
+	check_interruption b/t --store "$store"
 }
 
 @test "with --log, an endless rule is interrupted once, and costs no row" {

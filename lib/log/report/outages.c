@@ -526,14 +526,41 @@ int sc_outages_add(const struct sc_log *log, struct sc_span lines, struct sc_err
  * The last row may be another writer's. It counts only if the report cannot tell: it is an older
  * release's, or another node may have captured since.
  */
+struct heard {
+	uint64_t last, time_us;
+};
+
+static int find_heard(void *arg, const struct sc_note *note, struct sc_err *err)
+{
+	struct heard *heard = arg;
+
+	(void)err;
+	if (sc_span_is(note->name, SC_NOTE_HEARD) && sc_u64_parse(note->value, &heard->time_us))
+		heard->last = note->last;
+	return 0;
+}
+
+/* The time of the last commit, or the earlier one that a capture has noted in it. */
+static int64_t last_heard_us(struct sc_log *log)
+{
+	int64_t time_us = sc_settings_of(log)->created_us;
+	struct heard heard = { .last = 0 };
+	struct sc_log_state state;
+
+	(void)sc_log_idle_since(log, &time_us, NULL);
+	if (sc_log_state(log, &state, NULL) < 0 || sc_log_notes(log, find_heard, &heard, NULL) < 0)
+		return time_us;
+	if (!heard.time_us || heard.last < state.last_offset)
+		return time_us;
+	return MIN(time_us, (int64_t)heard.time_us);
+}
+
 int64_t sc_outages_deaf_since(struct sc_log *log, const struct sc_status *capture)
 {
 	int64_t since_us = 0;
 
-	if (!capture->heard_us || sc_log_store(log)) {
-		since_us = sc_settings_of(log)->created_us;
-		(void)sc_log_idle_since(log, &since_us, NULL);
-	}
+	if (!capture->heard_us || sc_log_store(log))
+		since_us = last_heard_us(log);
 	since_us = MAX(since_us, (int64_t)capture->heard_us);
 	if (capture->end == SC_CAPTURE_STOPPED) /* it has stored all that it received */
 		since_us = MAX(since_us, (int64_t)capture->deaf_us);

@@ -23,6 +23,7 @@
 #define SC_OUTAGES_TEXT ((struct sc_bytes){ .max = 64U << 20 })
 #define SC_LOSS_KIND "loss" /* see log/report/losses.h; these lines are never merged */
 #define SC_NOTE_OUTAGE "outage" /* a line, on its way to the replicas */
+#define SC_NOTE_HEARD "heard"   /* until when a replicated recording is complete, in us */
 
 struct sc_outage {
 	char kind[16];        /* start, disconnect, gap, reset, merged, or open */
