@@ -99,7 +99,11 @@ int sc_source_init(struct sc_source *s, struct sc_err *err)
 	s->gaps.log = o->count > 1 ? sc_history_name(s->history) : NULL;
 	s->gaps.next = o->from_end || s->from == o->rows->range.from ? s->from : 0;
 	hide_declared_gaps(s);
-	sc_jq_watch_comparisons(o->where, o->warn ? sc_say_warning : NULL);
+	if (o->warn) {
+		sc_jq_watch_comparisons(o->where, sc_say_warning);
+		sc_jq_watch_comparisons(o->unique, sc_say_warning);
+		sc_jq_watch_comparisons(o->latest, sc_say_warning);
+	}
 	sc_prune_init(&s->prune, o->where, &o->rows->range);
 	s->ahead = (struct sc_ahead){ .end = s->end,
 				      .untimed = !needs_commits(o),

@@ -9,6 +9,7 @@
 
 #include "base/file.h"
 #include "history/pace.h"
+#include "json/jq/condition.h"
 #include "log/report/outage_line.h"
 #include "pipe/cursor_backup.h"
 #include "pipe/output.h"
@@ -257,6 +258,7 @@ static int set_up(struct sc_delivery *d, const struct sc_delivery_options *o, st
 
 	if (rc == 0 && o->latest)
 		rc = sc_jq_compile(o->latest, &d->held.jq, err);
+	sc_jq_watch_comparisons(d->held.jq, sc_say_warning);
 	if (rc == 0 && o->latest && o->rows.compiled)
 		o->rows.compiled("--latest", sc_jq_path(d->held.jq));
 	if (rc == 0 && o->cursor && o->cursor_uri)

@@ -57,6 +57,7 @@ int sc_rows_new(const struct sc_rows_options *o, struct sc_rows **ret_rows, stru
 		return rc;
 	}
 	sc_jq_watch_comparisons(r->where, sc_say_warning);
+	sc_jq_watch_comparisons(r->unique.jq, sc_say_warning);
 	sc_jq_watch_comparisons(r->jq, sc_say_warning);
 	*ret_rows = r;
 	return 0;

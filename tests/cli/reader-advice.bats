@@ -41,6 +41,8 @@ situations() {
 		all;prices;--last 4 -w '.p < 100';0 2 3 4;loud;missing or mistyped*tonumber[?]
 		all;prices;--last 4 -w '(.p | tonumber?) < 100';0 3 4;never;
 		all;prices;--last 4 -w '.q > 100';0 4;loud;quoted number*tonumber[?]
+		catchup sub;prices;--last 4 --unique '.p < 100' --unique-within 9d;0 1 2;loud;missing or mistyped
+		catchup sub;prices;--last 4 --latest '.p < 100';0 1 4;loud;missing or mistyped
 		all;prices;--last 1 -w '.p = 1';0 4;loud;has an assignment
 		all;prices;--last 1 -w '.p == 101';0;terminal;searched only the last 1 row*--reverse --count 1 --where
 		ranged;prices;--last 2 --to 2;0;range;--last counts from the end*--reverse --count 2 --to 2
