@@ -6,6 +6,7 @@ load ../lib/common
 
 setup() {
 	sc_setup
+	unset PYTHONUNBUFFERED
 	echo 'trap "seq 2 $1; exit" TERM; sleep 600 & echo 1; wait' >flush
 	echo 'cut -d " " -f 5 /proc/$$/stat >>groups; echo 1; exec sleep 600' >linger
 }
@@ -105,7 +106,6 @@ has_lifelines() { [[ $(cat "/proc/$1"/fdinfo/* | grep -c '^flags:.*20001$') -eq 
 }
 
 @test "Python prints each line at once, unless its variable is set" {
-	unset PYTHONUNBUFFERED
 	prints <(echo 1) sc-capture --source-cmd 'python3 -c "import time; print(1); time.sleep(600)"' --count 1 --for 60s
 	PYTHONUNBUFFERED='' prints <(echo '[]') sc-capture --source-cmd 'echo "[$PYTHONUNBUFFERED]"' --count 1
 }
