@@ -9,6 +9,7 @@
 
 #include "base/file.h"
 #include "history/pace.h"
+#include "json/jq/condition.h"
 #include "log/report/outage_line.h"
 #include "pipe/cursor_backup.h"
 #include "pipe/output.h"
@@ -257,6 +258,7 @@ static int set_up(struct sc_delivery *d, const struct sc_delivery_options *o, st
 
 	if (rc == 0 && o->latest)
 		rc = sc_jq_compile(o->latest, &d->held.jq, err);
+	sc_jq_watch_comparisons(d->held.jq, sc_say_warning);
 	if (rc == 0 && o->latest && o->rows.compiled)
 		o->rows.compiled("--latest", sc_jq_path(d->held.jq));
 	if (rc == 0 && o->cursor && o->cursor_uri)
@@ -269,6 +271,8 @@ static int set_up(struct sc_delivery *d, const struct sc_delivery_options *o, st
 	sink.exec.cursor = d->cursor;
 	if (rc == 0)
 		rc = sc_sink_new(d->pipe->loop, &sink, &d->pipe->sink, err);
+	if (rc == 0 && d->cursor && sc_sink_output(d->pipe->sink))
+		sc_output_count_exactly(sc_sink_output(d->pipe->sink));
 	if (rc == 0)
 		rc = sc_timer_new(d->pipe->loop, on_save, d, &d->save_timer, err);
 	if (rc == 0)

@@ -6,6 +6,7 @@ load ../lib/common
 
 setup() {
 	sc_setup
+	unset PYTHONUNBUFFERED
 	echo 'trap "seq 2 $1; exit" TERM; sleep 600 & echo 1; wait' >flush
 	echo 'cut -d " " -f 5 /proc/$$/stat >>groups; echo 1; exec sleep 600' >linger
 }
@@ -53,6 +54,22 @@ groups_end() {
 	groups_end
 }
 
+# The pipes by which the death of process $1 signals a group: those with O_ASYNC.
+has_lifelines() { [[ $(cat "/proc/$1"/fdinfo/* | grep -c '^flags:.*20001$') -eq $2 ]]; }
+
+@test "so does one that starts late, after other groups have ended" {
+	mkfifo first second
+	start capture sc-capture --source-cmd 'timeout 1h sh -c "echo 0; cat first"; cat second; timeout 1h sh linger; :'
+	wait_for has_lifelines "$pid" 2
+	: >first
+	wait_for has_lifelines "$pid" 1
+	: >second
+	wait_for lines capture.out 2
+	wait_for has_lifelines "$pid" 2
+	stop capture KILL
+	groups_end
+}
+
 @test "the leader of another process group forwards the signal, so its child gets no second one" {
 	cat >leader.py <<-'END'
 		import os, signal
@@ -89,7 +106,6 @@ groups_end() {
 }
 
 @test "Python prints each line at once, unless its variable is set" {
-	unset PYTHONUNBUFFERED
 	prints <(echo 1) sc-capture --source-cmd 'python3 -c "import time; print(1); time.sleep(600)"' --count 1 --for 60s
 	PYTHONUNBUFFERED='' prints <(echo '[]') sc-capture --source-cmd 'echo "[$PYTHONUNBUFFERED]"' --count 1
 }
