@@ -128,7 +128,7 @@ regenerate() {
 
 # Every command of the README's blocks, one a line, continuations joined.
 readme_commands() {
-	awk '/^```sh$/ { on = 1; next } /^```$/ { on = 0 } on && !/^#>/' "$SC_ROOT/README.md" |
+	awk '/^```sh$/ { on = 1; next } /^```$/ { on = 0 } on && !/^(#|$)/' "$SC_ROOT/README.md" |
 		awk '{ line = line $0 } /\\$/ { sub(/\\$/, "", line); next } /\|$/ { line = line " "; next } { print line; line = "" }'
 }
 

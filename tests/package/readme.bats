@@ -12,12 +12,12 @@ make() { [[ $1 == @(demo|check) ]] || command make -s -C "$SC_ROOT" OUT="$SC_BUI
 	mkdir home
 	HOME=$PWD/home PATH=${PATH//"$SC_BUILD/bin:"/}
 	unset SC_DUCKDB
-	[[ $(guide list ../../README.md | uniq) == $'Build and test\nExample' ]]
+	[[ $(guide list ../../README.md | uniq) == $'Example\nBuild and test' ]]
 	eval "$(guide print ../../README.md 'Build and test')"
 	[[ $(command -v sc-log) == "$HOME"/* ]]
 
 	follow_guide ../../README.md Example
-	[[ $(sc-log read data/feed | wc -l) -eq 10 ]]
+	[[ $(sc-log read data/feed | wc -l) -eq 10 && $(<job.cursor) -eq 3 ]]
 	sc-log verify data/feed
 	follow_guide recipes.md 'Use a log from C'
 }
