@@ -84,8 +84,17 @@ heartbeats() { grep -c 'GET /trades .* 200' monitor.err; }
 	[[ -z $output ]]
 }
 
-@test "06: replay and SQL" {
+@test "06: replay and SQL; the backtest prints no result if its replay stops at damaged rows" {
+	local segments
+
 	follow_guide 06-replay.md
+	echo '{"price":1}' | sc-log append --quiet data/trades
+	sc-seal data/trades --force --no-table
+	segments=(data/trades/sealed/*.zst)
+	truncate -s 20 "${segments[1]}"
+	run -1 --separate-stderr python3 backtest.py data/trades
+	# shellcheck disable=SC2154 # run sets stderr
+	[[ -z $output && $stderr == *'the replay is incomplete' ]]
 }
 
 @test "08: when the check fails; the programs have each message that it quotes" {

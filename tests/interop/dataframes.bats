@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# Chapter 6 of the guide with real pandas, Polars and matplotlib. man/guide/bars.png is the output of its bars.py.
+# The guide's Python recipe with real pandas, Polars and matplotlib. man/guide/bars.png is the output of its bars.py.
 # setup: dataframes
 
 load ../lib/common
@@ -15,7 +15,7 @@ setup() {
 
 teardown() { sc_teardown; }
 
-block() { guide print 06-replay.md "$section" "$1"; }
+block() { guide print recipes.md "$section" "$1"; }
 
 export_command() { block 1 | sed -n '/^sc-sql/,$p'; }
 
@@ -23,7 +23,7 @@ export_command() { block 1 | sed -n '/^sc-sql/,$p'; }
 	block 1 | sh -eu
 	block 2 | sh -eu >out 2>err
 	diff /dev/null err
-	guide shows 06-replay.md "$section" 2 <out
+	guide shows recipes.md "$section" 2 <out
 	guide print 06-replay.md 'Export minute bars' | sed 's,data/trades,data/btc,; s/(price/(p::DOUBLE/g; s/amount/1/' | sh -eu >/dev/null
 	python3 - "$SC_ROOT/man/guide/bars.png" <<-'END'
 		import sys
@@ -57,19 +57,4 @@ export_command() { block 1 | sed -n '/^sc-sql/,$p'; }
 		assert list(bars.close) == [99.5, 101]
 		assert int(pd.read_parquet("day.parquet")["id"][0]) != rows[0]["id"], "the guide's warning is out of date"
 	END
-}
-
-@test "the backtest prints no result if its replay stops at damaged rows" {
-	local segments
-
-	block 1 | sh -eu
-	guide print 06-replay.md 'Run a backtest' | sh -eu | guide shows 06-replay.md 'Run a backtest' 1
-	sc-seal data/btc --force
-	echo '{"p":"1"}' | sc-log append --quiet data/btc
-	sc-seal data/btc --force
-	mapfile -t segments < <(find data/btc -name '*.zst' | sort)
-	truncate -s 20 "${segments[1]}"
-	run -1 --separate-stderr python3 backtest.py data/btc
-	# shellcheck disable=SC2154 # run sets stderr
-	[[ -z $output && $stderr == *'the replay is incomplete' ]]
 }
