@@ -110,6 +110,22 @@ def digest_of(algorithm: str, data: bytes) -> bytes:
     return hashlib.new(algorithm, data).digest()
 
 
+@functools.lru_cache(maxsize=8)
+def digests_of_parts(data: bytes, size: int) -> list[bytes]:
+    return [hashlib.md5(data[at : at + size]).digest() for at in range(0, len(data), size)]
+
+
+@functools.lru_cache(maxsize=8)
+def read_version(file: Path, _changed_ns: int) -> bytes:
+    return file.read_bytes()
+
+
+def read(file: Path) -> bytes:
+    """A small file is not cached, since it can change twice in one tick of the kernel's clock."""
+    status = file.stat()
+    return read_version(file, status.st_ctime_ns) if status.st_size > 8 << 20 else file.read_bytes()
+
+
 def checksum(algorithm: str, data: bytes) -> str:
     return base64.b64encode(digest_of(algorithm, data)).decode()
 
@@ -139,14 +155,14 @@ class Request:
 
     def described(self, file: Path) -> bytes:
         """The bytes whose size and checksums the server reports."""
-        data = file.read_bytes()
+        data = read(file)
         return self.rules.decay and upload_of(file, data).data or data
 
     def withhold_decay(self, response: Response, data: bytes, first: int) -> Response:
         """RESPONSE has DATA, as uploaded, from byte FIRST on."""
         if not self.rules.decay or self.method != "GET":
             return response
-        stored = self.file.read_bytes()
+        stored = read(self.file)
         for at in range(first - first % BLOCK, first + len(response.body), BLOCK):
             if stored[at : at + BLOCK] != data[at : at + BLOCK]:
                 if self.rules.decay == "500":
@@ -159,7 +175,7 @@ class Request:
         data = self.described(file)
         size, suffix = upload_of(file, data).part_size, ""
         if size:
-            digests = [hashlib.md5(data[at : at + size]).digest() for at in range(0, len(data), size)]
+            digests = digests_of_parts(data, size)
             data, suffix = b"".join(digests), f"-{len(digests)}"
         salt = b"key" if self.rules.encrypted else b""
         return f'"{digest_of("md5", salt + data).hex()}{suffix}"'
