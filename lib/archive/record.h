@@ -7,7 +7,7 @@
  * Owns      a record owns its ranges until sc_archive_record_done. Zero it before the first use.
  * Errors    SC_E_DATA: the text is not a record. SC_E_IO, SC_E_NOAUTH, SC_E_NOMEM.
  * Safety    no network access and no lock.
- * Source    man/sc-format.5, "Archive".
+ * Source    lib/formats.md, "Local state".
  */
 #ifndef SC_ARCHIVE_RECORD_H
 #define SC_ARCHIVE_RECORD_H

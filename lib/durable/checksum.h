@@ -4,7 +4,7 @@
  * Each row shows which form it has, so one store can hold both. A checksum is part of its row: a
  * table of them would add pages to every commit.
  *
- * Source    man/sc-streams.5, "CHECKSUMS".
+ * Source    lib/formats.md, "The store of sc-streams".
  */
 #ifndef SC_DURABLE_CHECKSUM_H
 #define SC_DURABLE_CHECKSUM_H

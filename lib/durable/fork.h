@@ -15,7 +15,7 @@
  *
  * Errors    results for a client are answers; negative codes are those of the engine's reads.
  * Safety    any thread but the engine's writer. The calls block. The engine must be on SlateDB.
- * Source    durable-streams 16; sc-streams(5), FORKS ACROSS SHARDS.
+ * Source    durable-streams 16; lib/formats.md, "Forks across shards".
  */
 #ifndef SC_DURABLE_FORK_H
 #define SC_DURABLE_FORK_H

@@ -1,4 +1,4 @@
-/* iceberg/state.c: the file list: a header line, then a line for each data file (man/sc-table.5). */
+/* iceberg/state.c: the file list: a header line, then a line for each data file (lib/formats.md). */
 #include <inttypes.h>
 #include <limits.h>
 #include <stdlib.h>

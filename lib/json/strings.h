@@ -1,7 +1,7 @@
 /*
  * json/strings.h: what the strings of a field have in common, in one byte: their form.
  *
- * Source    man/sc-table.5, `strings`. Tables store these values.
+ * Source    lib/formats.md, `strings`. Tables store these values.
  *
  * A form only decides whether sc-sql warns. It is no part of a type.
  */

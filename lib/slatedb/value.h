@@ -6,7 +6,7 @@
  *
  * Owns      *RET_MEMORY, which may be NULL, is the caller's to free. The result may point into it.
  * Errors    SC_E_NOMEM; SC_E_DATA for a corrupt frame. Any bytes are safe input.
- * Source    man/sc-streams.5, "BUCKETS".
+ * Source    lib/formats.md, "In SlateDB".
  */
 #ifndef SC_SLATEDB_VALUE_H
 #define SC_SLATEDB_VALUE_H

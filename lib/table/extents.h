@@ -4,7 +4,7 @@
  *
  * Owns      nothing; a list borrows the bytes that it was read from.
  * Errors    those of duckdb/db.h and base/file.h.
- * Source    man/sc-table.5, "Extents".
+ * Source    lib/formats.md, "Extents".
  */
 #ifndef SC_TABLE_EXTENTS_H
 #define SC_TABLE_EXTENTS_H

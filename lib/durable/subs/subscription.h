@@ -6,7 +6,7 @@
  * Units     us since 1970 UTC, ms as the names say, positions.
  * Errors    SC_E_DATA for a record that is not one, SC_E_NOMEM.
  * Safety    no I/O, no clock, no store, no randomness; any thread; any bytes are safe input.
- * Source    durable-streams 20; man/sc-streams.5 has the records.
+ * Source    durable-streams 20; lib/formats.md has the records.
  *
  * A subscription is idle until a linked stream has more than was acknowledged. Then it is woken:
  * its generation goes up and a wake id is made. A webhook is delivered (and tried again) until the

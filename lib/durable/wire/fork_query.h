@@ -4,7 +4,7 @@
  * Owns      nothing; a decoded value borrows from its input.
  * Errors    SC_E_NOMEM; false for bytes that are not such a message.
  * Safety    pure functions, any thread; any bytes are safe input.
- * Source    sc-streams(5), FORKS ACROSS SHARDS.
+ * Source    lib/formats.md, "Forks across shards".
  */
 #ifndef SC_DURABLE_WIRE_FORK_QUERY_H
 #define SC_DURABLE_WIRE_FORK_QUERY_H

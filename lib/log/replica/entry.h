@@ -4,7 +4,7 @@
  * Owns      nothing; parsed records borrow their value, except where noted.
  * Errors    SC_E_DATA for a malformed value; any bytes are safe input. SC_E_NOMEM.
  * Safety    pure functions.
- * Source    man/sc-format.5, "STORE".
+ * Source    lib/formats.md, "Records".
  */
 #ifndef SC_LOG_REPLICA_ENTRY_H
 #define SC_LOG_REPLICA_ENTRY_H

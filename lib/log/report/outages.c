@@ -522,10 +522,6 @@ int sc_outages_add(const struct sc_log *log, struct sc_span lines, struct sc_err
 	return rc;
 }
 
-/*
- * The last row may be another writer's. It counts only if the report cannot tell: it is an older
- * release's, or another node may have captured since.
- */
 struct heard {
 	uint64_t last, time_us;
 };
@@ -555,6 +551,10 @@ static int64_t last_heard_us(struct sc_log *log)
 	return MIN(time_us, (int64_t)heard.time_us);
 }
 
+/*
+ * The last row may be another writer's. It counts only if the report cannot tell: it is an older
+ * release's, or another node may have captured since.
+ */
 int64_t sc_outages_deaf_since(struct sc_log *log, const struct sc_status *capture)
 {
 	int64_t since_us = 0;

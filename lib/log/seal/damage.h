@@ -7,7 +7,7 @@
  * Owns      its ranges, until sc_damage_done. Zero it before the first use.
  * Errors    SC_E_IO, SC_E_NOAUTH, SC_E_NOMEM.
  * Safety    the thread of the log's handle. Only the holder of the seal lock writes the record.
- * Source    man/sc-format.5, "Damage".
+ * Source    lib/formats.md, "Damage".
  *
  * The hints are in damage.state: for each tier, two 8-byte numbers that bound the offsets in which
  * readers met damage, and then a hash.

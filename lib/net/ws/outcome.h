@@ -5,7 +5,7 @@
  * thresholds below. To last is to stay open for the retry policy's stable_ms. A proper end is a
  * complete HTTP response, or the peer's close frame with code 1000 or none.
  *
- * Source    man/sc-capture.1, "When a connection counts".
+ * Source    lib/thresholds.md, "When a connection counts".
  */
 #ifndef SC_NET_WS_OUTCOME_H
 #define SC_NET_WS_OUTCOME_H
