@@ -190,6 +190,11 @@ static int parse_inputs(char *const *operands, size_t count, struct sc_sql_input
 				continue;
 			sc_err_set(err, SC_E_USAGE, TRIED, "two operands have the name '%s'",
 				   inputs[i].name);
+			if (inputs[i].is_file && inputs[j].is_file)
+				return sc_err_next(err,
+						   "to query files of JSON Lines as one, use `cat "
+						   "FILES | sc-sql - QUERY`; otherwise name each "
+						   "as NAME=FILE, and put the query in quotes");
 			return sc_err_next(
 				err, "name each log as NAME=LOG, and put the query in quotes");
 		}
@@ -331,8 +336,8 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 
 static const struct sc_example examples[] = {
 	{ "List the columns", "sc-sql data/trades --infer 'DESCRIBE log'" },
-	{ "Aggregate all rows",
-	  "sc-sql data/trades --infer 'SELECT count(*), max(price) FROM log'" },
+	{ "Aggregate all rows; sc_time is the append time",
+	  "sc-sql data/trades --infer 'SELECT max(sc_time), max(price) FROM log'" },
 	{ "Export the last day of an archive",
 	  "sc-sql s3://bucket/prod/trades --since 1d --format csv 'FROM log'" },
 	{ "Match each trade with the latest quote",

@@ -9,8 +9,6 @@
 #define RECORD_SEPARATOR '\x1e' /* RFC 7464 */
 #define TRIED "cannot read row"
 #define ONE_PER_LINE "expected one value per line"
-/* Not `jq -R`: version 1.6 corrupts binary bytes, and UTF-8 in lines over 4 KiB. */
-#define WRAP_FILTER "the filter under \"Record an application's output\" in sc-guide(7)"
 
 #define IMPORT_ADVICE(first_edit) \
 	"to keep the times, use `sed '" first_edit "s/:\\?\\s/\",/; s/^/[null,\"/; s/$/]/' | " \
@@ -211,7 +209,7 @@ static int refuse(const struct sc_form *form, enum kind kind, struct sc_err *err
 	if (form->wraps && !kinds[kind].is_text)
 		return sc_err_next(
 			err, "to keep such lines as text, use %s; if it is all meant as JSON: %s",
-			WRAP_FILTER, kinds[kind].hint);
+			SC_FORM_WRAP_FILTER, kinds[kind].hint);
 	return sc_err_next(err, "%s", kinds[kind].hint);
 }
 

@@ -15,6 +15,9 @@
 #include "base/bytes.h"
 #include "base/err.h"
 
+/* Not `jq -R`: version 1.6 corrupts binary bytes, and UTF-8 in lines over 4 KiB. */
+#define SC_FORM_WRAP_FILTER "the filter under \"Record an application's output\" in sc-guide(7)"
+
 struct sc_form {
 	const struct sc_encoding *encoding; /* if set, no line of the input is usable: stop */
 	bool started;

@@ -77,6 +77,19 @@ static void explain_columns(const struct sc_sql *sql, struct sc_err *err)
 				    v->name, v->no_keys ? v->no_keys : "has no schema");
 }
 
+/* Adds to the advice, because neither DESCRIBE nor DuckDB's candidates include sc_time. */
+static void suggest_time(const struct sc_sql *sql, struct sc_err *err)
+{
+	const struct sc_err before = *err;
+	bool has_log = false;
+
+	for (size_t i = 0; i < sql->options->input_count; i++)
+		has_log |= !sql->options->inputs[i].is_file;
+	if (has_log)
+		sc_err_next(err, "%s%sfor the append time as a timestamp, use sc_time",
+			    sc_err_advice(&before), before.next[0] ? "; " : "");
+}
+
 /* DuckDB counts the LINE of its excerpt from the start of the statement. */
 static void record(struct sc_sql *sql, const char *message)
 {
@@ -122,6 +135,19 @@ static bool may_concern_json(struct sc_span line)
 	return sc_span_starts(line, SC_SPAN("Conversion Error")) || sc_sql_contains(line, "json");
 }
 
+static bool is_unknown_column(struct sc_span line)
+{
+	return sc_span_starts(line, SC_SPAN("Binder Error: Referenced ")) ||
+	       sc_sql_find_word(line, "does not have a column named");
+}
+
+/* The stored time is an integer, which dates and time functions do not accept. */
+static bool may_misuse_time(const struct sc_sql *sql, struct sc_span line)
+{
+	return sql->statement && sc_sql_contains(sc_span_str(sql->statement), SC_COLUMNS_TIME) &&
+	       sc_sql_contains(line, "bigint int64 timestamp");
+}
+
 int sc_sql_fail(struct sc_sql *sql, const char *message, struct sc_err *err)
 {
 	struct sc_span rest = sc_span_str(message ? message : "DuckDB gave no reason");
@@ -161,6 +187,8 @@ int sc_sql_fail(struct sc_sql *sql, const char *message, struct sc_err *err)
 	else if (sql->text_warning.code && sc_sql_contains(line, "varchar"))
 		sc_err_next(err, "%s; %s", sql->text_warning.reason,
 			    sc_err_advice(&sql->text_warning));
+	if (is_unknown_column(line) || may_misuse_time(sql, line))
+		suggest_time(sql, err);
 	return rc;
 }
 

@@ -1,6 +1,7 @@
 /* file_json.c: checks and copies JSON Lines, infers their schema and chooses the columns. */
 #include <ctype.h>
 
+#include "base/utf8.h"
 #include "json/form.h"
 #include "json/line.h"
 #include "json/schema_import.h"
@@ -83,6 +84,25 @@ static int infer_row(struct reader *r, struct sc_json row, struct sc_err *err)
 	return rc < 0 ? rc : sc_schema_infer_add(r->infer, &row, err);
 }
 
+/* Adds advice to ERR, which says that TEXT is not JSON. */
+static int refuse_line(struct reader *r, struct sc_span text, struct sc_err *err)
+{
+	struct sc_err ignored;
+	bool is_text = sc_utf8_valid(text) && !sc_form_is_nearly_json(text, &ignored);
+
+	/* After rows of JSON, a comma or a tab is no sign of another format. */
+	if (!is_text || !r->rows)
+		sc_form_explain(&r->form, text, err);
+	if (!is_text || err->next[0])
+		return SC_E_DATA;
+	if (r->rows && r->shape)
+		return sc_err_next(
+			err,
+			"to drop lines of text, use `zgrep -a '^\\[.*]$' FILE | sc-sql - QUERY`");
+	return sc_err_next(err, "to drop text between JSON objects, use `zgrep -a '^{' FILE | "
+				"sc-sql - QUERY`; to keep it, use " SC_FORM_WRAP_FILTER);
+}
+
 static int read_line(struct reader *r, struct sc_span text, bool ended, struct sc_bytes *out,
 		     struct sc_err *err)
 {
@@ -96,10 +116,8 @@ static int read_line(struct reader *r, struct sc_span text, bool ended, struct s
 		return SC_FILE_ERROR(err, "it exceeds the largest message limit, %u bytes",
 				     SC_MESSAGE_MAX);
 	shape = unwrap(text, &row);
-	if (!shape && sc_json_scan(text, &row.msg, err) < 0) {
-		sc_form_explain(&r->form, text, err);
-		return SC_E_DATA;
-	}
+	if (!shape && sc_json_scan(text, &row.msg, err) < 0)
+		return refuse_line(r, text, err);
 	if (!ended && r->file->piped && isdigit((unsigned char)text.data[text.len - 1]))
 		return SC_FILE_ERROR(
 			err, "the pipe ends without a newline, so the number may be truncated");
