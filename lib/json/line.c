@@ -132,6 +132,16 @@ enum sc_line_form sc_line_recognize(struct sc_span text, struct sc_line_parts *r
 	return sc_line_recognize_named(text, NULL, ret_parts);
 }
 
+bool sc_line_has_null_time(struct sc_span text)
+{
+	struct sc_line line;
+	struct sc_json msg;
+
+	return split_offset(text, NULL, &line) &&
+	       sc_span_is(sc_json_trim(sc_span_split(&line.msg, ',')), "null") &&
+	       sc_json_scan(line.msg, &msg, NULL) == 0;
+}
+
 bool sc_line_is_merged(struct sc_span text)
 {
 	struct sc_span name = { NULL, 0 };

@@ -301,7 +301,7 @@ static void explain_archive(const char *path, int rc, struct sc_err *err)
 	sc_err_set(err, rc, "cannot open", "it is an archive, not a log");
 	sc_err_on(err, "directory", path);
 	sc_err_next(err,
-		    "rebuild its log with sc-log restore, or print it with: " SC_CMD
+		    "check it with sc-log verify, or print it with: " SC_CMD
 		    "sc-catchup %s" SC_CMD_END,
 		    SC_WORD(path));
 }

@@ -119,6 +119,9 @@ static int read_required(const struct sc_intake *in, struct sc_span text,
 	const enum sc_line_form form = sc_line_recognize(text, parts);
 	const bool has_time = o->mirror && (form == SC_LINE_TIMED || form == SC_LINE_TRIPLE);
 
+	if (form == SC_LINE_BARE && o->mirror && sc_line_has_null_time(text))
+		return sc_err_set(in->err, SC_E_DATA, TRIED,
+				  "the row has no time, which is null in [offset,time,msg]");
 	if (form != SC_LINE_PAIR && !has_time) {
 		sc_err_set(in->err, SC_E_DATA, TRIED,
 			   o->mirror ? "the line is not valid JSON of the form [offset,time,msg] "
