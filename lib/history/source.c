@@ -19,8 +19,10 @@ int sc_source_explain(const struct sc_source *s, bool on_row, int rc, struct sc_
 {
 	char text[sizeof(err->whole_next)];
 
-	if (rc < 0 && on_row)
+	if (rc < 0 && on_row) {
 		snprintf(err->object, sizeof(err->object), "on row '%" PRIu64 "'", s->row.offset);
+		sc_jq_advise_reader(err);
+	}
 	if (rc >= 0 || s->o->count == 1)
 		return rc;
 	snprintf(text, sizeof(text), "%s", sc_err_advice(err));

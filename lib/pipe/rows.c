@@ -148,8 +148,7 @@ static int name_row(uint64_t offset, struct sc_err *err)
 
 	digits[sc_u64_digits(digits, offset)] = 0;
 	sc_err_field_u64(err, "offset", offset);
-	if (err && err->code == SC_E_DATA && !err->next[0])
-		sc_err_next(err, "let the program handle such rows (with ? or //)");
+	sc_jq_advise_reader(err);
 	return sc_err_on(err, "on row", digits);
 }
 

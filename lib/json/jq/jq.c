@@ -16,6 +16,7 @@
 
 #define COMPILING "cannot compile jq program"
 #define RUNNING "cannot run jq program"
+#define INPUT_ADVICE "the program sees only the message, without its offset, as in "
 #define PROGRAM_MAX (4u << 20)
 #define ENGINE_ROWS_MIN 500           /* compiling an engine does not pay for a few odd rows */
 #define ENGINE_RESULTS_MAX (1u << 20) /* there is an engine for each core */
@@ -526,15 +527,23 @@ int sc_jq_map(struct sc_jq *jq, struct sc_span text, sc_jq_emit emit, void *arg,
 	return rc < 0 ? rc : 0;
 }
 
+void sc_jq_advise_reader(struct sc_err *err)
+{
+	if (err && err->code == SC_E_DATA && !err->next[0])
+		sc_err_next(err, INPUT_ADVICE "'.p'; handle rows of another shape (with ? or //)");
+}
+
 static int run_condition(struct sc_jq *jq, struct sc_span text, bool *ret_keep, struct sc_err *err)
 {
 	bool keep = false;
 	int rc = run_program(jq, text, err);
 
 	if (rc == SC_E_DATA && jq->run.raised)
-		sc_err_next(err, "to skip such rows, put ? after the step that fails, as in "
-				 "'.subject.uri? == \"x\"', '.s | startswith(\"b\")?' "
-				 "or '(.n * 2 > 5)?'");
+		sc_err_next(err, INPUT_ADVICE
+			    "'.p > 100' or '.text | test(\"error\")'; "
+			    "to skip rows of another shape, put ? after the step that fails, as in "
+			    "'.subject.uri? == \"x\"', '.s | startswith(\"b\")?' "
+			    "or '(.n * 2 > 5)?'");
 	if (rc < 0)
 		return rc;
 	for (size_t i = 0; i < jq->run.list_count; i++)

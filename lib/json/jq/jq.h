@@ -96,4 +96,7 @@ struct sc_jq_column {
  */
 bool sc_jq_may_match(const struct sc_jq *jq, const struct sc_jq_column *columns, size_t count);
 
+/* Adds advice to ERR, which may be NULL, if a program failed on a row of a log and ERR has none. */
+void sc_jq_advise_reader(struct sc_err *err);
+
 #endif
