@@ -27,6 +27,7 @@ struct sc_reading sc_advice_reading(struct sc_history *h, const struct sc_select
 				    uint64_t from, uint64_t end)
 {
 	struct sc_reading r = { .rows = rows,
+				.history = h,
 				.operand = sc_history_name(h),
 				.printed = SC_ADVICE_UNCOUNTED };
 	struct sc_err ignored;
@@ -88,6 +89,39 @@ static bool explain_last(const struct sc_reading *r)
 	return true;
 }
 
+/* The time of the first or the last row. Only a reader at a terminal spends archive requests on it. */
+static bool find_edge_time(const struct sc_reading *r, bool is_last, char ret_text[SC_TIME_TEXT])
+{
+	struct sc_history *h = r->history;
+	uint64_t offset = is_last ? r->next - 1 : r->first;
+	struct sc_log_state state = { .rows = 0 };
+	struct sc_err ignored;
+	int64_t time_us;
+
+	if (h->log && sc_log_state(h->log, &state, &ignored) < 0)
+		return false;
+	if (state.rows && offset >= state.first_offset)
+		time_us = is_last ? state.last_us : state.first_us;
+	else if (!h->archive || !isatty(STDERR_FILENO) ||
+		 sc_archive_find_row(h->archive, offset, &offset, &time_us, &ignored) != 1)
+		return false;
+	sc_time_text(time_us, ret_text);
+	return true;
+}
+
+static void explain_empty(const struct sc_reading *r)
+{
+	const bool is_by_time = r->rows->range.since_given || r->rows->range.until_given;
+	char first[SC_TIME_TEXT], last[SC_TIME_TEXT], times[SC_ADVICE_TEXT] = "";
+
+	if (is_by_time && find_edge_time(r, false, first) && find_edge_time(r, true, last))
+		snprintf(times, sizeof(times), ", from %s to %s", first, last);
+	sc_say(SC_NOTICE, "'%s' has no rows in that range; %s%s", r->operand,
+	       sc_plural_range("it holds only row", "it holds", r->first, r->next - 1, false,
+			       SC_PLURAL_BUFFER),
+	       times);
+}
+
 void sc_advise_result(const struct sc_reading *r)
 {
 	const struct sc_range *range = &r->rows->range;
@@ -99,9 +133,7 @@ void sc_advise_result(const struct sc_reading *r)
 	else if (r->is_empty && !r->operand)
 		sc_say(SC_NOTICE, "the stream has no rows in that range");
 	else if (r->is_empty)
-		sc_say(SC_NOTICE, "'%s' has no rows in that range; %s", r->operand,
-		       sc_plural_range("it holds only row", "it holds", r->first, r->next - 1,
-				       false, SC_PLURAL_BUFFER));
+		explain_empty(r);
 }
 
 void sc_advise_replay(const struct sc_replay *replay, bool has_cursor, bool reports_range)
@@ -117,6 +149,14 @@ void sc_advise_replay(const struct sc_replay *replay, bool has_cursor, bool repo
 		r.reports_range = reports_range;
 		sc_advise_result(&r);
 	}
+}
+
+void sc_advise_no_start(void)
+{
+	if (isatty(STDERR_FILENO))
+		sc_say(SC_NOTICE,
+		       "a subscription starts after the existing rows, where --until-end "
+		       "stops; to read them, add --from earliest");
 }
 
 const char *sc_advice_overridden(const struct sc_selection *rows, uint64_t next,
@@ -173,10 +213,14 @@ void sc_advise_archived(struct sc_log *log, const struct sc_selection *rows, uin
 	struct sc_archive_record record = { .epoch = 0 };
 	struct sc_ranges only = { .count = 0 };
 	struct sc_log_state state;
+	/* A count that the user gave is left to sc_advise_removed. */
+	const bool is_plain_tail = rows->last_is_default && isatty(STDERR_FILENO);
 
-	if (rows->range.from || rows->range.since_given || rows->last)
+	if (rows->range.from || rows->range.since_given || (rows->last && !is_plain_tail))
 		return;
 	if (sc_log_state(log, &state, NULL) < 0 || from != state.first_offset || !state.rows_before)
+		return;
+	if (is_plain_tail && state.rows >= (uint64_t)rows->last)
 		return;
 	if (sc_archive_record_read(log, &record, NULL) == 0 &&
 	    sc_holdings_only_archived(log, &record, state.floor, &only, NULL) == 0 && only.count)

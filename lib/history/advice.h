@@ -21,7 +21,8 @@
 /* What a reader found for its selection. */
 struct sc_reading {
 	const struct sc_selection *rows;
-	const char *operand;  /* a log or an archive; NULL for a server's stream */
+	struct sc_history *history; /* NULL for a server's stream */
+	const char *operand;  /* its name, or NULL */
 	uint64_t first, next; /* the source's offsets; 0 if unknown */
 	uint64_t printed;     /* rows, or SC_ADVICE_UNCOUNTED */
 	bool omits_earlier;   /* the source has rows before the range */
@@ -37,6 +38,9 @@ struct sc_reading sc_advice_reading(struct sc_history *history,
 void sc_advise_result(const struct sc_reading *reading);
 /* The same for each source of a finished REPLAY. */
 void sc_advise_replay(const struct sc_replay *replay, bool has_cursor, bool reports_range);
+
+/* A subscriber has --until-end, but neither a start nor a cursor. */
+void sc_advise_no_start(void);
 
 /* A cursor resumes at NEXT, although ROWS has --since or --last. Returns TEXT. */
 const char *sc_advice_overridden(const struct sc_selection *rows, uint64_t next, char text[SC_ADVICE_TEXT]);

@@ -56,7 +56,8 @@ situations() {
 		read sub;aged;--from earliest;0 3;loud;@(--archive file://*/A/aged|--catch-up)
 		read sub;aged;--until 2020-01-04;0 3;always;@(--archive file://*/A/aged|--catch-up)
 		ranged;aged;--from 2;79;always;@(--archive file://*/A/aged|--catch-up)
-		tail;aged;;0 3;never;
+		tail;aged;;0 3;terminal;offsets 1 to 2 are only in the archive*--archive file://*/A/aged
+		sub;prices;;0;terminal;add --from earliest
 		tail;aged;-n 10;0 3;always;before offset 3 were removed
 		tail;aged;-n +2;79;always;--archive file://*/A/aged
 		tail;aged;-n +1;0 3;loud;--archive file://*/A/aged

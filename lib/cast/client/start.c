@@ -33,6 +33,7 @@ void sc_start_explain(const struct sc_start *s, const struct sc_greeting *g)
 	struct sc_cursor *cursor = s->cursor;
 	bool is_earliest = g->has_replay && !sc_session_resume(s->session);
 	bool has_start = s->o->has_start || o->has_fallback || sc_session_explicit(s->session);
+	bool skips_all = !has_start && !is_earliest && o->until_end && g->end_offset > 1;
 	char text[SC_ADVICE_TEXT];
 
 	if (g->sc_archive_unknown && !s->o->archive)
@@ -40,11 +41,13 @@ void sc_start_explain(const struct sc_start *s, const struct sc_greeting *g)
 	if (!g->durable || !s->o->events.say || rows->last || rows->range.since_given ||
 	    (cursor && sc_cursor_exists(cursor) && !o->has_offset))
 		return;
-	if (!has_start && !is_earliest && cursor && o->until_end && g->end_offset > 1)
+	if (skips_all && cursor)
 		s->o->events.say(
 			SC_NOTICE, NULL,
 			"a new cursor starts after the existing rows; to read them, remove "
 			"it and add --start earliest");
+	else if (skips_all)
+		sc_advise_no_start();
 	if (is_earliest && !o->rounds && g->replay_first > 1 && g->sc_archive.len && !g->sc_last)
 		sc_advise_archived_by_server(rows, g->replay_first);
 }
