@@ -462,8 +462,7 @@ static int check(const struct opts *o, const struct sc_capture_options *c, struc
 	};
 
 	if (!c->connection.url && !c->url_command && !c->source_command)
-		return sc_opt_clash(err, "cannot start", "URL is missing",
-				    "see 'sc-capture --help'");
+		return sc_opt_clash(err, "cannot start", "URL is missing", "see 'sc-capture -h'");
 	for (size_t i = 0; i < SC_COUNT(needs); i++)
 		if (needs[i].unmet) {
 			sc_err_set(err, SC_E_USAGE, "cannot start", "%s requires %s",

@@ -63,7 +63,7 @@ static const struct sc_opt options[] = {
 	  .kind = SC_OPT_FLAG,
 	  .into = offsetof(struct opts, verify),
 	  .help = "verify the rows and print their hash instead of the rows" },
-	SC_CONSUMER_OPTIONS(struct opts, consumer, "earliest"),
+	SC_CONSUMER_OPTIONS(struct opts, consumer),
 	SC_OPT_GROUP("Archive"),
 	{ .name = "archive",
 	  .letter = 'A',

@@ -328,7 +328,7 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 		return rc;
 	if (!operands[0] && !o->dir)
 		return sc_opt_clash(err, "cannot start", "[NAME=]LOG... is missing",
-				    "see 'sc-serve --help'");
+				    "see 'sc-serve -h'");
 	if (o->pairs && o->bare)
 		return sc_opt_clash(err, "cannot serve", "--bare and --pairs exclude each other",
 				    "omit one of them");

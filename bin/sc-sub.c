@@ -10,6 +10,7 @@
 #include "cli/program.h"
 #include "cli/say.h"
 #include "durable/client/dssub.h"
+#include "history/advice.h"
 #include "json/jq/condition.h"
 #include "net/ws/opts.h"
 #include "pipe/consumer.h"
@@ -80,7 +81,7 @@ static const struct sc_opt options[] = {
 	{ .name = "archive",
 	  .letter = 'A',
 	  .kind = SC_OPT_TEXT,
-	  .arg = "PATH|URL",
+	  .arg = "DIR|URL",
 	  .into = offsetof(struct opts, archive),
 	  .help = "use this archive (a path, file://, s3:// or https://) instead of the advertised "
 		  "one" },
@@ -112,7 +113,7 @@ static const struct sc_opt options[] = {
 	  .into = offsetof(struct opts, contiguous),
 	  .help = "exit with status 76 at an offset gap instead of warning" },
 	SC_EVENTS_OPTION(offsetof(struct opts, events), "connection and gap events"),
-	SC_CONSUMER_OPTIONS(struct opts, consumer, "latest"),
+	SC_CONSUMER_OPTIONS(struct opts, consumer),
 	{ .name = "cursor-uri",
 	  .kind = SC_OPT_TEXT,
 	  .arg = "URI",
@@ -137,7 +138,7 @@ static const struct sc_opt options[] = {
 	  .help = "how to wait for new messages from a Durable Streams server" },
 	SC_NET_OPTIONS_MAX(struct opts, net, "65MiB"), /* the largest row of a log, framed */
 	SC_OPT_SHORT_HELP("from last where until-end cursor exec payload; "
-			  "since after start count filter catch-up retry-for"),
+			  "since after start count filter exec-rows catch-up"),
 	{ .name = NULL },
 };
 
@@ -313,6 +314,7 @@ static int run_ds(const struct opts *o, const struct sc_subscription_options *s,
 		  struct sc_subscription_result *result, struct sc_err *err)
 {
 	const char *start = o->consumer.start;
+	const bool has_start = start || has_from(o) || o->has_after || o->at || o->consumer.cursor;
 	char after[SC_DS_OFFSET_TEXT];
 	uint64_t number;
 	struct sc_dssub_options d = {
@@ -337,7 +339,10 @@ static int run_ds(const struct opts *o, const struct sc_subscription_options *s,
 		sc_ds_position_text(o->after, after);
 		d.offset = after;
 	}
-	return sc_dssub_run(&d, result, err);
+	rc = sc_dssub_run(&d, result, err);
+	if (rc == 0 && o->until_end && !has_start && !result->rows)
+		sc_advise_no_start();
+	return rc;
 }
 
 static int run_streamcast(const struct opts *o, struct sc_subscription_options *s,

@@ -13,13 +13,13 @@ _sc_capture() {
 		paths=0
 		case $prev in
 		--url) kind=none ;;
-		--url-cmd) kind=none ;;
+		--url-cmd) kind=files ;;
 		--cmd-timeout) kind=words words='none' ;;
-		--source-cmd) kind=none ;;
+		--source-cmd) kind=files ;;
 		--data) kind=none ;;
 		-s | --send) kind=none ;;
 		--send-file) kind=files ;;
-		--send-cmd) kind=none ;;
+		--send-cmd) kind=files ;;
 		--send-delay) kind=none ;;
 		--send-encoding) kind=words words='text escaped base64' ;;
 		--reply) kind=none ;;

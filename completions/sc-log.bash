@@ -69,10 +69,10 @@ _sc_log() {
 		--unique) kind=none ;;
 		--unique-within) kind=none ;;
 		--latest) kind=none ;;
-		-A | --archive) kind=none ;;
+		-A | --archive) kind=files ;;
 		-c | --cursor) kind=files ;;
 		--start) kind=none ;;
-		-e | --exec) kind=none ;;
+		-e | --exec) kind=files ;;
 		--exec-rows) kind=none ;;
 		--exec-retries) kind=none ;;
 		--exec-skip) kind=files ;;
@@ -89,7 +89,7 @@ _sc_log() {
 		-n | --lines) kind=none ;;
 		-N | --last) kind=none ;;
 		-w | --where) kind=none ;;
-		-A | --archive) kind=none ;;
+		-A | --archive) kind=files ;;
 		--options-file) kind=files ;;
 		esac
 		;;
@@ -181,7 +181,7 @@ _sc_log() {
 		options='-A --archive --copy --backup --keep-local --partial --jump --detach -v --verbose -q --quiet --json --options-file -h --help --version'
 		paths=1
 		case $prev in
-		-A | --archive) kind=none ;;
+		-A | --archive) kind=files ;;
 		--backup) kind=files ;;
 		--keep-local) kind=none ;;
 		--jump) kind=none ;;

@@ -50,7 +50,7 @@ _sc_node() {
 		--also) kind=none ;;
 		--format) kind=words words='object array data' ;;
 		--ack) kind=words words='auto exec manual none' ;;
-		-e | --exec) kind=none ;;
+		-e | --exec) kind=files ;;
 		--on-fail) kind=none ;;
 		-n | --count) kind=none ;;
 		-i | --idle) kind=words words='none' ;;
@@ -77,7 +77,7 @@ _sc_node() {
 		--also) kind=none ;;
 		--format) kind=words words='object array data' ;;
 		--ack) kind=words words='auto exec manual none' ;;
-		-e | --exec) kind=none ;;
+		-e | --exec) kind=files ;;
 		--on-fail) kind=none ;;
 		--window) kind=none ;;
 		-n | --count) kind=none ;;
@@ -121,7 +121,7 @@ _sc_node() {
 		;;
 	reply)
 		options='-r --raw --ack -n --count -i --idle --timeout --keep --ready-fd --url --endpoint -T --token-file --ca --cert --key --server-name -k --insecure --proxy --connect-timeout --order --retry --max-message -v --verbose -q --quiet --json --options-file -h --help --version'
-		paths=0
+		paths=1
 		case $prev in
 		--ack) kind=words words='auto exec' ;;
 		-n | --count) kind=none ;;

@@ -17,7 +17,7 @@ _sc_seal() {
 		--level) kind=none ;;
 		--keep-local) kind=none ;;
 		--keep-rows) kind=none ;;
-		-A | --archive) kind=none ;;
+		-A | --archive) kind=files ;;
 		--keep-archive) kind=none ;;
 		--jump) kind=none ;;
 		--scrub) kind=words words='none' ;;

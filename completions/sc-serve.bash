@@ -13,7 +13,7 @@ _sc_serve() {
 		paths=1
 		case $prev in
 		--dir) kind=files ;;
-		-A | --archive) kind=none ;;
+		-A | --archive) kind=files ;;
 		--keep-local) kind=none ;;
 		--keep-archive) kind=none ;;
 		--seal-options) kind=files ;;

@@ -22,7 +22,7 @@ _sc_sql() {
 		-U | --until) kind=none ;;
 		-N | --last) kind=none ;;
 		--format) kind=words words='json csv table rows parquet arrow' ;;
-		-A | --archive) kind=none ;;
+		-A | --archive) kind=files ;;
 		--cache-dir) kind=files ;;
 		--cache-size) kind=none ;;
 		--retry) kind=none ;;

@@ -37,7 +37,7 @@ _sc_streams() {
 		-T | --token-file) kind=files ;;
 		--cors) kind=none ;;
 		--host) kind=none ;;
-		--log) kind=none ;;
+		--log) kind=files ;;
 		--long-poll) kind=none ;;
 		--sse) kind=none ;;
 		--webhook-ca) kind=files ;;
@@ -150,7 +150,7 @@ _sc_streams() {
 		-T | --token-file) kind=files ;;
 		--cors) kind=none ;;
 		--host) kind=none ;;
-		--log) kind=none ;;
+		--log) kind=files ;;
 		--long-poll) kind=none ;;
 		--sse) kind=none ;;
 		--webhook-ca) kind=files ;;

@@ -26,7 +26,7 @@ _sc_sub() {
 		-o | --offset) kind=words words='earliest' ;;
 		-a | --after) kind=none ;;
 		--at) kind=none ;;
-		-A | --archive) kind=none ;;
+		-A | --archive) kind=files ;;
 		--catch-up-rounds) kind=none ;;
 		--archive-ca) kind=files ;;
 		--speed) kind=none ;;
@@ -34,7 +34,7 @@ _sc_sub() {
 		--events) kind=none ;;
 		-c | --cursor) kind=files ;;
 		--start) kind=none ;;
-		-e | --exec) kind=none ;;
+		-e | --exec) kind=files ;;
 		--exec-rows) kind=none ;;
 		--exec-retries) kind=none ;;
 		--exec-skip) kind=files ;;

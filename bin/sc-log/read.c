@@ -24,7 +24,7 @@ const struct sc_opt read_options[] = {
 	SC_UNIQUE_OPTIONS(struct read_opts, rows),
 	SC_LATEST_OPTION(struct read_opts, rows),
 	SHARED_OPTIONS,
-	SC_CONSUMER_OPTIONS(struct read_opts, consumer, "earliest"),
+	SC_CONSUMER_OPTIONS(struct read_opts, consumer),
 	SC_OPT_SHORT_HELP("from since follow where payload cursor exec; "
 			  "last count times unique name exec-retries exec-skip"),
 	{ .name = NULL },

@@ -64,7 +64,7 @@ int run_pub(const void *given, char *const *operands, struct sc_err *err)
 
 	if (single && !operands[1])
 		return sc_opt_clash(err, "cannot start", "SUBJECT is missing",
-				    "see 'sc-node pub --help'");
+				    "see 'sc-node pub -h'");
 	if (!single && (o.reference || o.uid))
 		return sc_opt_clash(err, o.uid ? "cannot use --uid" : "cannot use --reference",
 				    "it does not apply to input lines",

@@ -94,7 +94,7 @@ static int check_operand(const char *url, const char *operand, struct sc_err *er
 {
 	if (!url && !operand) {
 		sc_err_set(err, SC_E_USAGE, "cannot start", "DIR or URL is missing");
-		return sc_err_next(err, "see 'sc-streams --help'");
+		return sc_err_next(err, "see 'sc-streams -h'");
 	}
 	if (!url)
 		return sc_ds_cache_refuse(operand, err);

@@ -467,6 +467,11 @@ int sc_opt_defaults(const struct sc_opt *table, void *into, struct sc_err *err)
 	return 0;
 }
 
+bool sc_opt_is_unknown(const struct sc_err *err)
+{
+	return sc_span_starts(sc_span_str(err->reason), SC_SPAN(SC_OPT_UNKNOWN));
+}
+
 int sc_opt_clash(struct sc_err *err, const char *tried, const char *reason, const char *next)
 {
 	sc_err_set(err, SC_E_USAGE, tried, "%s", reason);

@@ -198,12 +198,13 @@ static const struct sc_opt *table_of(const struct frame *f)
 	return f->verb < 0 ? common_options : f->tables[f->verb];
 }
 
-static int with_help(const struct frame *f, struct sc_err *err)
+/* FLAG is -h, which shows the operands and the usual options, or --help, which explains values. */
+static int with_help(const struct frame *f, const char *flag, struct sc_err *err)
 {
 	const char *verb = f->verb < 0 || f->unnamed ? NULL : f->program->verbs[f->verb].name;
 
-	return sc_err_next(err, "see '%s%s%s --help'", f->program->name, verb ? " " : "",
-			   verb ? verb : "");
+	return sc_err_next(err, "see '%s%s%s %s'", f->program->name, verb ? " " : "",
+			   verb ? verb : "", flag);
 }
 
 /* Whether WORD is an option of TABLE that takes the next word for its value. */
@@ -400,12 +401,12 @@ static int check_operands(const struct frame *f, struct sc_err *err)
 		else
 			sc_err_set(err, SC_E_USAGE, "cannot start", "%s: %zu given, %d needed",
 				   v->operands, f->operand_count, v->operands_min);
-		return with_help(f, err);
+		return with_help(f, "-h", err);
 	}
 	if (v->operands_max >= 0 && f->operand_count > (size_t)v->operands_max) {
 		sc_err_set(err, SC_E_USAGE, "cannot start", "unexpected argument '%s'",
 			   f->operands[v->operands_max]);
-		return with_help(f, err);
+		return with_help(f, "-h", err);
 	}
 	return sc_opt_check_operands(v->operands, f->operands, err);
 }
@@ -510,7 +511,7 @@ static int prepare(struct frame *f, int argc, char **argv, bool *ret_run, struct
 		rc = fill(f, err);
 	if (rc < 0) {
 		if (err->code == SC_E_USAGE && !err->next[0])
-			with_help(f, err);
+			with_help(f, sc_opt_is_unknown(err) ? "-h" : "--help", err);
 		return rc;
 	}
 	if (answer(f))

@@ -10,25 +10,28 @@
 static const char *const readers[] = { "sc-log read", "sc-log tail", "sc-catchup", "sc-sub", NULL };
 enum { READ = 1, TAIL = 2, CATCHUP = 4, SUB = 8 };
 
-/* No program links another's option table. tests/cli/sibling-options.bats compares this with them. */
+/*
+ * No program links another's option table. tests/cli/sibling-options.bats compares this with them.
+ * Letters are absent: a wrong one is usually another tool's, as in tail -F, and means something else.
+ */
 static const struct {
 	unsigned readers;
 	const char *options;
 } groups[] = {
 	{ READ | CATCHUP | SUB,
-	  "--from --to -S --since -U --until --count --unique --unique-within --latest -c --cursor "
-	  "--start -e --exec --exec-rows --exec-retries --exec-skip --exec-timeout --ack-fd "
+	  "--from --to --since --until --count --unique --unique-within --latest --cursor "
+	  "--start --exec --exec-rows --exec-retries --exec-skip --exec-timeout --ack-fd "
 	  "--name" },
-	{ READ | TAIL, "-f --follow" },
+	{ READ | TAIL, "--follow" },
 	{ TAIL, "--lines" },
 	{ CATCHUP, "--fill --fill-key --reverse --names --time-from --verify" },
 	{ CATCHUP | SUB, "--speed --retry --retry-for --ca" },
 	{ SUB,
-	  "--until-end --until-idle -o --offset -a --after --at -C --catch-up --catch-up-rounds "
-	  "--archive-ca -F --filter --events --cursor-uri --upload-every --protocol --live -H "
-	  "--header --header-file -T --token-file --user-file --origin --subprotocol --user-agent "
-	  "--cert --key --server-name -k --insecure --proxy --connect-timeout -z --compress "
-	  "--no-compress --upgrade-timeout --ping --pong-timeout -i --idle --max-message "
+	  "--until-end --until-idle --offset --after --at --catch-up --catch-up-rounds "
+	  "--archive-ca --filter --events --cursor-uri --upload-every --protocol --live "
+	  "--header --header-file --token-file --user-file --origin --subprotocol --user-agent "
+	  "--cert --key --server-name --insecure --proxy --connect-timeout --compress "
+	  "--no-compress --upgrade-timeout --ping --pong-timeout --idle --max-message "
 	  "--read-ahead --retry-wait --retry-refused" },
 };
 
@@ -52,6 +55,12 @@ static unsigned find_reader(const char *program, const char *verb)
 	return 0;
 }
 
+/* If -f has advice already, it is the start of a long option with one dash. */
+static bool asks_to_follow(const char *option, const struct sc_err *err)
+{
+	return strcmp(option, "--follow") == 0 || (strcmp(option, "-f") == 0 && !err->next[0]);
+}
+
 void sc_siblings_advise(const char *program, const char *verb, struct sc_err *err)
 {
 	const unsigned self = find_reader(program, verb);
@@ -60,10 +69,12 @@ void sc_siblings_advise(const char *program, const char *verb, struct sc_err *er
 	struct sc_bytes advice = sc_bytes_fixed(text, sizeof(text));
 	unsigned owners;
 
-	if (!self || !sc_span_starts(sc_span_str(err->reason), SC_SPAN(SC_OPT_UNKNOWN)))
+	if (!self || !sc_opt_is_unknown(err))
 		return;
+	if (self == SUB && asks_to_follow(option, err))
+		sc_err_next(err, "sc-sub follows by default");
 	owners = readers_with(option);
-	if (!owners || (option[1] != '-' && err->next[0])) /* a long option with one dash */
+	if (!owners)
 		return;
 	for (size_t i = 0; readers[i]; i++) {
 		const char *separator = owners >> (i + 1) ? ", " : " and ";
@@ -71,9 +82,7 @@ void sc_siblings_advise(const char *program, const char *verb, struct sc_err *er
 		if (owners & 1U << i)
 			sc_bytes_putf(&advice, "%s%s", advice.len ? separator : "", readers[i]);
 	}
-	if (self == SUB && (strcmp(option, "--follow") == 0 || strcmp(option, "-f") == 0))
-		sc_bytes_puts(&advice, "; sc-sub follows by default");
-	else if (err->next[0])
+	if (err->next[0])
 		sc_bytes_putf(&advice, "; %s", err->next);
 	sc_err_next(err, "it is an option of %.*s", (int)advice.len, text);
 }

@@ -4,7 +4,7 @@
 
 #include "base/err.h"
 
-/* If ERR refuses a sibling's option to the reader PROGRAM, names that sibling. VERB may be NULL. */
+/* If ERR refuses a sibling's long option to the reader PROGRAM, names that sibling. VERB may be NULL. */
 void sc_siblings_advise(const char *program, const char *verb, struct sc_err *err);
 
 #endif

@@ -3,16 +3,22 @@
 
 #include <string.h>
 
-/* An operand that is a path; a URL cannot be completed. */
-static bool is_path(const char *operands)
+#include "base/bytes.h"
+
+/* Whether operands or a value can be a path, as a command can. PATH is part of a URL. */
+static bool is_path(const char *placeholders)
 {
-	return operands && (strstr(operands, "LOG") || strstr(operands, "FILE") ||
-			    strstr(operands, "DIR") || strstr(operands, "ARCHIVE"));
+	static const char *const paths[] = { "LOG", "FILE", "DIR", "ARCHIVE", "CMD" };
+
+	for (size_t i = 0; placeholders && i < SC_COUNT(paths); i++)
+		if (strstr(placeholders, paths[i]))
+			return true;
+	return false;
 }
 
 static bool is_file(const struct sc_opt *o)
 {
-	return o->kind == SC_OPT_FILE || o->kind == SC_OPT_FILES;
+	return o->kind == SC_OPT_FILE || o->kind == SC_OPT_FILES || is_path(o->arg);
 }
 
 static bool shown(const struct sc_opt *o)

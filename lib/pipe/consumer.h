@@ -22,15 +22,15 @@ struct sc_consumer_options {
 	(offsetof(opts, member) + offsetof(struct sc_consumer_options, field))
 
 /* A group of an option table. MEMBER is a struct sc_consumer_options in OPTS. */
-#define SC_CONSUMER_OPTIONS(opts, member, default_start) \
+#define SC_CONSUMER_OPTIONS(opts, member) \
 	SC_OPT_GROUP("Delivery"), \
 	{ .name = "cursor", .letter = 'c', .kind = SC_OPT_FILE, .arg = "FILE", \
 	  .into = SC_CONSUMER_AT(opts, member, cursor), \
 	  .help = "resume after the offset in FILE, and record the consumer's progress there" }, \
 	{ .name = "start", .kind = SC_OPT_TEXT, .arg = "earliest|latest|N", \
 	  .into = SC_CONSUMER_AT(opts, member, start), \
-	  .help = "where to start if there is no cursor yet; latest is the next new row (default " \
-		  default_start ")" }, \
+	  .help = "where to start if there is no cursor yet; latest is the next new row " \
+		  "(default latest for sc-sub, otherwise earliest)" }, \
 	{ .name = "exec", .letter = 'e', .kind = SC_OPT_TEXT, .arg = "CMD", \
 	  .into = SC_CONSUMER_AT(opts, member, exec.command), \
 	  .help = "run the shell command CMD with all lines of each row as input; " \

@@ -34,7 +34,7 @@ int sc_urls_from_operands(const char *program, char *const *operands, struct sc_
 
 	if (!operands[0]) {
 		sc_err_set(err, SC_E_USAGE, "cannot start", "URL is missing");
-		return sc_err_next(err, "see '%s --help'", program);
+		return sc_err_next(err, "see '%s -h'", program);
 	}
 	if (!strchr(operands[0], ':') && access(operands[0], F_OK) == 0 &&
 	    sc_log_presence(operands[0]) == SC_LOG_PRESENT)
@@ -45,7 +45,7 @@ int sc_urls_from_operands(const char *program, char *const *operands, struct sc_
 		/* More likely a file name or an option's value than a mistyped URL. */
 		sc_err_set(err, SC_E_USAGE, "cannot start", "unexpected argument '%s'",
 			   operands[count]);
-		return sc_err_next(err, "see '%s --help'", program);
+		return sc_err_next(err, "see '%s -h'", program);
 	}
 	*ret_urls = (struct sc_urls){ (const char *const *)operands, count };
 	return 0;

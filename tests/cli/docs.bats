@@ -224,6 +224,10 @@ offered() {
 	[[ $(offered sc-serve --wire '') == '1 2 4 5' && $(offered sc-serve --cert f) == 'file.pem' ]]
 	[[ $(offered sc-serve name = f) == 'file.pem' && $(offered sc-streams f) == 'file.pem' ]]
 	[[ $(offered sc-sub --live '') == 'long-poll sse' && $(offered sc-node sub --ack m) == 'manual' ]]
+	[[ $(offered sc-seal t --archive f) == 'file.pem' && $(offered sc-sub -A f) == 'file.pem' ]]
+	[[ $(offered sc-sub --exec ./f) == './file.pem' && $(offered sc-catchup --fill f) == 'file.pem' ]]
+	[[ -z $(offered sc-streams --prefix f) ]]
+	grep -q -- '--exec=.*:CMD:_files' "$SC_ROOT/completions/_sc-sub"
 }
 
 @test "installed: programs, pages and completions, and gone again" {

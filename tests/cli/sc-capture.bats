@@ -33,8 +33,8 @@ usage() {
 }
 
 @test "the command line: what is wrong and what to do" {
-	usage "cannot start: URL is missing; see 'sc-capture --help'"
-	usage "cannot start: unexpected argument 'b'; see 'sc-capture --help'" ws://a b
+	usage "cannot start: URL is missing; see 'sc-capture -h'"
+	usage "cannot start: unexpected argument 'b'; see 'sc-capture -h'" ws://a b
 	usage "cannot start: there is no option --sent; did you mean --send?" --sent x ws://a
 	usage "cannot start: --binary takes base64, drop or text, not 'hex'; see 'sc-capture --help'" --binary hex ws://a
 	usage "cannot start: --raw requires --map; see 'sc-capture --help'" \

@@ -67,7 +67,7 @@ usage() { # WORDS ARGUMENT...
 }
 
 @test "the command line: what is wrong and what to do" {
-	usage "cannot start: SUBJECT is missing; see 'sc-node pub --help'" pub orders
+	usage "cannot start: SUBJECT is missing; see 'sc-node pub -h'" pub orders
 	usage "cannot use --uid: it does not apply to input lines; specify CHANNEL and SUBJECT, or set it in each line" pub --uid 01KB88X0G0AAAAAAAAAAAAAAA1
 	usage "cannot use --exec: it acknowledges each message when the command exits; omit --ack, or specify --ack exec" sub a --ack auto --exec true
 	usage "cannot use --ack exec: there is no command; specify one with --exec" sub a --ack exec

@@ -47,7 +47,7 @@ usage() {
 }
 
 @test "the command line: what is wrong and what to do" {
-	usage "cannot start: URL is missing; see 'sc-pub --help'"
+	usage "cannot start: URL is missing; see 'sc-pub -h'"
 	usage "cannot use --last: it requires a producer; add --producer ID" --last ws://127.0.0.1:1/t
 	usage "cannot use --numbered: it requires a producer; add --producer ID" --numbered ws://127.0.0.1:1/t
 	usage "cannot use --epoch: it requires a producer; add --producer ID" --epoch 4 ws://127.0.0.1:1/t

@@ -38,7 +38,7 @@ get() {
 }
 
 @test "the command line: what is wrong and what to do" {
-	usage 64 "cannot start: [NAME=]LOG... is missing; see 'sc-serve --help'"
+	usage 64 "cannot start: [NAME=]LOG... is missing; see 'sc-serve -h'"
 	usage 64 "cannot start: there is no option --lisen; did you mean --listen?" --lisen x rows
 	usage 64 "cannot start: --wire takes 1, 2, 4 or 5, not '3'; see 'sc-serve --help'" --wire 3 rows
 	usage 64 "cannot enable TLS: --key is missing; specify both --cert and --key" --cert x rows

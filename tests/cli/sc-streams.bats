@@ -62,8 +62,8 @@ usage() { # STATUS WORDS ARGUMENT...
 }
 
 @test "the command line: what is wrong and what to do" {
-	usage 64 "cannot start: DIR is missing; see 'sc-streams --help'"
-	usage 64 "cannot start: unexpected argument 'b'; see 'sc-streams --help'" a b
+	usage 64 "cannot start: DIR is missing; see 'sc-streams -h'"
+	usage 64 "cannot start: unexpected argument 'b'; see 'sc-streams -h'" a b
 	usage 64 "cannot start: there is no option --lisen; did you mean --listen?" --lisen x data
 	usage 64 "cannot enable TLS: --key is missing; specify both --cert and --key" --cert x data
 	usage 64 "cannot enable TLS: --cert is missing; specify both --cert and --key" --key x data

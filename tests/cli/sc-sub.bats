@@ -42,8 +42,8 @@ usage() {
 }
 
 @test "the command line: what is wrong and what to do" {
-	usage "cannot start: URL is missing; see 'sc-sub --help'"
-	usage "cannot start: unexpected argument 'y'; see 'sc-sub --help'" ws://x y
+	usage "cannot start: URL is missing; see 'sc-sub -h'"
+	usage "cannot start: unexpected argument 'y'; see 'sc-sub -h'" ws://x y
 	usage "cannot start: there is no option --ofset; did you mean --offset?" --ofset 3 ws://x/
 	usage "cannot use the URL: it does not begin with ws://, wss:// or ws+unix:; write it as ws://HOST:PORT/NAME" ftp://x
 	usage "cannot start: --offset takes an offset or 'earliest', not '-1'; see 'sc-sub --help'" --offset -1 ws://x/t

@@ -6,15 +6,15 @@ load ../lib/common
 setup() { sc_setup; }
 teardown() { sc_teardown; }
 
-options() { $1 --help | grep -oE '^(  -., | {6})--[a-z-]+' | tr -s ' ,' '\n' | sort -u; }
+options() { $1 --help | grep -oE '^(  -., | {6})--[a-z-]+' | grep -oE -- '--.*' | sort -u; }
 
-@test "each option that a reader lacks is refused with exactly the readers that have it" {
+@test "each long option that a reader lacks is refused with exactly the readers that have it" {
 	local readers=('sc-log read' 'sc-log tail' sc-catchup sc-sub) reader option code said
 	local -A owners=()
 	for reader in "${readers[@]}"; do
 		for option in $(options "$reader"); do owners[$option]+=", $reader"; done
 	done
-	[[ ${owners[--reverse]} == ', sc-catchup' && ${owners[-C]} == ', sc-sub' ]]
+	[[ ${owners[--reverse]} == ', sc-catchup' && ${owners[--catch-up]} == ', sc-sub' ]]
 	for option in "${!owners[@]}"; do
 		for reader in "${readers[@]}"; do
 			[[ ${owners[$option]} != *"$reader"* ]] || continue
@@ -32,6 +32,8 @@ options() { $1 --help | grep -oE '^(  -., | {6})--[a-z-]+' | tr -s ' ,' '\n' | s
 	[[ $output == *'--until-idle; it is an option of sc-sub'* ]]
 	run -64 sc-sub -f
 	[[ $output == *'sc-sub follows by default' ]]
+	run -64 sc-log tail -F t
+	[[ $output == *"no option -F; see 'sc-log tail -h'" ]]
 	run -64 sc-sub --names
 	[[ $output == *'did you mean --name?' ]]
 	run -64 sc-catchup -from 1 t

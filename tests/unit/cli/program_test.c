@@ -229,9 +229,9 @@ TEST(runs)
 TEST(usage_errors)
 {
 	RUN(one);
-	expect(64, "", "sc-one: cannot start: WHAT... is missing; see 'sc-one --help'\n");
+	expect(64, "", "sc-one: cannot start: WHAT... is missing; see 'sc-one -h'\n");
 	RUN(one, "a", "b", "c");
-	expect(64, "", "sc-one: cannot start: unexpected argument 'c'; see 'sc-one --help'\n");
+	expect(64, "", "sc-one: cannot start: unexpected argument 'c'; see 'sc-one -h'\n");
 	RUN(one, "--count", "x", "show");
 	expect(64, "",
 	       "sc-one: cannot start: --count takes a number from 1 to 100, not 'x'; see 'sc-one "
@@ -240,7 +240,7 @@ TEST(usage_errors)
 	expect(64, "",
 	       "{\"error\":\"usage\",\"status\":64,\"tried\":\"cannot start\",\"reason\":\"there "
 	       "is no option --bogus\","
-	       "\"next\":\"see 'sc-one --help'\"}\n");
+	       "\"next\":\"see 'sc-one -h'\"}\n");
 }
 
 static void check_help(void)
@@ -332,9 +332,9 @@ TEST(verbs)
 	       "info\n");
 	RUN(many, "append", "--count", "4", "x");
 	expect(64, "",
-	       "sc-many: cannot start: there is no option --count; see 'sc-many append --help'\n");
+	       "sc-many: cannot start: there is no option --count; see 'sc-many append -h'\n");
 	RUN(many, "append");
-	expect(64, "", "sc-many: cannot start: LOG is missing; see 'sc-many append --help'\n");
+	expect(64, "", "sc-many: cannot start: LOG is missing; see 'sc-many append -h'\n");
 	RUN(many, "--", "read", "show");
 	expect(0, "count 10 follow 0 quiet 0 headers\n", "");
 }
@@ -355,11 +355,9 @@ TEST(a_verb_that_is_meant)
 	RUN(meant, "--", "append", "show");
 	expect(0, "count 0 follow 0 quiet 0 headers\n", "");
 	RUN(meant);
-	expect(64, "", "sc-meant: cannot start: LOG is missing; see 'sc-meant --help'\n");
+	expect(64, "", "sc-meant: cannot start: LOG is missing; see 'sc-meant -h'\n");
 	RUN(meant, "show", "append");
-	expect(64, "",
-	       "sc-meant: cannot start: unexpected argument 'append'; see 'sc-meant "
-	       "--help'\n");
+	expect(64, "", "sc-meant: cannot start: unexpected argument 'append'; see 'sc-meant -h'\n");
 	RUN(meant, "--help");
 	check_help();
 	CHECK(strncmp(child.out, "Usage: sc-meant [OPTION]... LOG\n", 32) == 0);
