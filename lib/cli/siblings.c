@@ -56,9 +56,9 @@ static unsigned find_reader(const char *program, const char *verb)
 }
 
 /* If -f has advice already, it is the start of a long option with one dash. */
-static bool asks_to_follow(const char *option, const struct sc_err *err)
+static bool asks_to_follow(const char *option, bool has_advice)
 {
-	return strcmp(option, "--follow") == 0 || (strcmp(option, "-f") == 0 && !err->next[0]);
+	return strcmp(option, "--follow") == 0 || (strcmp(option, "-f") == 0 && !has_advice);
 }
 
 void sc_siblings_advise(const char *program, const char *verb, struct sc_err *err)
@@ -71,7 +71,7 @@ void sc_siblings_advise(const char *program, const char *verb, struct sc_err *er
 
 	if (!self || !sc_opt_is_unknown(err))
 		return;
-	if (self == SUB && asks_to_follow(option, err))
+	if (self == SUB && asks_to_follow(option, err->next[0] != '\0'))
 		sc_err_next(err, "sc-sub follows by default");
 	owners = readers_with(option);
 	if (!owners)

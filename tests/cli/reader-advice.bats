@@ -57,6 +57,7 @@ situations() {
 		read sub;aged;--until 2020-01-04;0 3;always;@(--archive file://*/A/aged|--catch-up)
 		ranged;aged;--from 2;79;always;@(--archive file://*/A/aged|--catch-up)
 		tail;aged;;0 3;terminal;offsets 1 to 2 are only in the archive*--archive file://*/A/aged
+		ranged;prices;--to 2;0 1 2;never;
 		sub;prices;;0;terminal;add --from earliest
 		tail;aged;-n 10;0 3;always;before offset 3 were removed
 		tail;aged;-n +2;79;always;--archive file://*/A/aged

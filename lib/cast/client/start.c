@@ -26,14 +26,15 @@ int sc_start_check_cursor(const struct sc_start *s, const struct sc_greeting *g,
 	return rc;
 }
 
-void sc_start_explain(const struct sc_start *s, const struct sc_greeting *g)
+void sc_start_explain(const struct sc_start *s, const struct sc_greeting *g, bool has_elapsed)
 {
 	const struct sc_session_options *o = &s->o->session;
 	const struct sc_selection *rows = &s->o->selection;
 	struct sc_cursor *cursor = s->cursor;
 	bool is_earliest = g->has_replay && !sc_session_resume(s->session);
 	bool has_start = s->o->has_start || o->has_fallback || sc_session_explicit(s->session);
-	bool skips_all = !has_start && !is_earliest && o->until_end && g->end_offset > 1;
+	bool skips_all = !has_start && !has_elapsed && !is_earliest && o->until_end &&
+			 g->end_offset > 1;
 	char text[SC_ADVICE_TEXT];
 
 	if (g->sc_archive_unknown && !s->o->archive)

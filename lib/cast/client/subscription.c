@@ -189,7 +189,7 @@ static int check_greeting(void *arg, const struct sc_greeting *g, struct sc_err 
 	if (rc < 0)
 		return rc;
 	if (!s->served || (s->query.elapsed && !sc_session_resume(s->session)))
-		sc_start_explain(&start, g);
+		sc_start_explain(&start, g, s->query.elapsed);
 	if (g->schema.len && !sc_session_rows(s->session))
 		sc_rows_ignore_nulls(sc_delivery_rows(s->delivery));
 	s->sparse_from = g->sc_sparse_from;
