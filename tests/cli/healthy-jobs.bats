@@ -228,3 +228,10 @@ poll() { # RESPONSE
 	healthy '[1,1]' sc-sub -q "wss://127.0.0.1:$port/t" --ca one.pem -T kept --from 1 --until-end
 	run -1 has server.err warning
 }
+
+@test "a probe of a server, and a plain tail of an archived log" {
+	overnight --archive A
+	serve server t
+	healthy '' sc-sub -q "$url/t" --until-end
+	healthy '[3,10]' sc-log tail t
+}
