@@ -609,3 +609,19 @@ make_hole() { # b leads, and has archived all but rows 51 to 100, which it dropp
 	sc-seal b/t --archive archive --take-over
 	[[ $(sc-catchup archive/t | wc -l) == 6 ]]
 }
+
+@test "a former owner does not list shipped rows that its successor has expired" {
+	rows 1 10 | lead a --create
+	update b
+	sc-seal a/t --archive archive --ship
+	sc-log trim a/t --before 11
+	sc-seal a/t --archive archive --ship
+	[[ $(field a .archive.only) == '[[1,10]]' ]]
+	rows 11 11 | lead b
+	seal b --take-over
+	rows 12 12 | lead b
+	seal b --keep-archive 1B
+	rows 13 13 | lead b
+	update a
+	[[ $(field a '.archive.only | length') == 0 ]]
+}

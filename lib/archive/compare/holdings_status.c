@@ -156,6 +156,8 @@ static int add_shared(struct sc_log *log, struct sc_archive_record *record, stru
 		record->held.count = 0;
 	if (rc == 0)
 		rc = sc_ranges_add_all(&record->held, &shared.held, err);
+	if (rc == 0) /* the owner has sealed them since, and they may have expired */
+		rc = sc_ranges_remove_all(&record->pieces, &shared.held, err);
 	if (shared.url[0]) {
 		record->start = shared.start;
 		sc_ranges_done(&record->lost);
