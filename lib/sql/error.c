@@ -187,7 +187,8 @@ int sc_sql_fail(struct sc_sql *sql, const char *message, struct sc_err *err)
 	else if (sql->text_warning.code && sc_sql_contains(line, "varchar"))
 		sc_err_next(err, "%s; %s", sql->text_warning.reason,
 			    sc_err_advice(&sql->text_warning));
-	if (is_unknown_column(line) || may_misuse_time(sql, line))
+	if ((is_unknown_column(line) || may_misuse_time(sql, line)) &&
+	    !sc_sql_find_word(line, "sc_time"))
 		suggest_time(sql, err);
 	return rc;
 }

@@ -101,6 +101,7 @@ SELECT sc_offset FROM log UNION SELECT sc_offset FROM log ORDER BY sc_offset DES
 SELECT count(*) FROM log WHERE sc_time BETWEEN '-infinity' AND 'infinity' AND NOT (sc_time > NULL) IS NOT NULL => [3]
 END
 	refused '"sc_time" not found' b 'SELECT sc_time FROM (SELECT t FROM log)'
+	[[ $stderr != *'use sc_time'* ]]
 }
 
 @test "short names bind as columns do, after a user's own column" {
