@@ -377,7 +377,8 @@ static int add_outage(struct sc_ledger *l, struct sc_outage *outage, struct sc_b
 	return sc_outage_put(outage, lines);
 }
 
-/* A commit has limited space, so too many are merged, as in the file. */
+/* A commit has limited space, so too many are merged, as in the file. Each pass halves them,
+ * since none is open or a loss, and a line is short. */
 static int keep_for_replicas(struct sc_ledger *l, struct sc_span lines, struct sc_err *err)
 {
 	if (SC_BYTES_JOIN(&l->replicated, lines) < 0)
