@@ -134,10 +134,10 @@ class Copy:
             return failures, {self.guards[int(line)] for line in used}
 
     def find_noticed(self, test, guards):
-        """Disables GUARDS together. In each case that then fails, it disables them one by one."""
+        """Disables GUARDS together. For each case that then fails, it finds those whose loss alone suffices."""
         noticed = {}
         for case in self.run(test, guards)[0]:
-            rest = [guard for guard in guards if guard not in noticed]
+            rest = [guard for guard in self.guards if guard in guards and guard not in noticed]
             if not rest:
                 break
             if noticed and not self.run(case, rest)[0]:
@@ -148,8 +148,17 @@ class Copy:
             elif len(guards) == 1:
                 noticed[guards[0]] = case
             else:
-                noticed |= {guard: case for guard in rest if guard in used and self.run(case, [guard])[0]}
+                # A guard that only has side effects does not count as used.
+                found = self.bisect(case, [guard for guard in rest if guard in used])
+                noticed |= dict.fromkeys(found or self.bisect(case, [guard for guard in rest if guard not in used]), case)
         return noticed
+
+    def bisect(self, case, guards):
+        found = []
+        for half in guards[: len(guards) // 2], guards[len(guards) // 2 :]:
+            if half and self.run(case, half)[0]:
+                found += half if len(half) == 1 else self.bisect(case, half)
+        return found
 
 
 def failed_cases(output, selected):

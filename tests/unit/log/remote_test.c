@@ -6,11 +6,13 @@
 #include <errno.h>
 #include <semaphore.h>
 #include <sys/syscall.h>
+#include <time.h>
 
 #include "help.h"
 #include "log/log_internal.h"
 #include "log/remote.h"
 
+#define HANG_S 60
 #define SMALL 3
 #define LARGE 50000 /* four blocks */
 
@@ -52,8 +54,7 @@ static int store_rows(void *arg, const struct sc_log *log, const struct sc_pendi
 	(void)log;
 	storing = true;
 	commit->release_lines(commit->arg);
-	while (sem_wait(&synced) < 0)
-		;
+	CHECK_INT(sem_timedwait(&synced, &(struct timespec){ .tv_sec = time(NULL) + HANG_S }), 0);
 	copy_tree(log_path, crashed);
 	return store_rc ? sc_err_set(e, store_rc, "cannot store", "the test refuses it") : 0;
 }

@@ -95,3 +95,45 @@ TEST(one_token_that_is_in_no_file)
 	CHECK_INT(sc_tokens_one("SC_TOKEN", "a b", 1, &t, &err), SC_E_CONFIG);
 	CHECK_INT(sc_tokens_one("SC_TOKEN", "", 1, &t, &err), SC_E_CONFIG);
 }
+
+TEST(every_byte_of_a_token_counts)
+{
+	char header[] = "Bearer 0123456789012345678";
+	char *token = strchr(header, ' ') + 1;
+	struct sc_tokens *t = NULL;
+	struct sc_err err;
+
+	CHECK_OK(sc_tokens_one("SC_TOKEN", token, MAY_READ, &t, &err), &err);
+	for (char *byte = token; *byte; byte++) {
+		*byte ^= 1;
+		CHECK_INT(sc_tokens_allow(t, sc_span_str(header)), 0);
+		*byte ^= 1;
+	}
+	CHECK_INT(sc_tokens_allow(t, sc_span_str(header)), MAY_READ);
+	sc_tokens_close(t);
+}
+
+TEST(a_token_allows_only_its_permission_under_its_prefix)
+{
+	static const struct sc_token_word limited[] = { { "read", MAY_READ | SC_TOKEN_BY_PREFIX },
+							{ NULL, 0 } };
+	const struct sc_grant reader = sc_grant_unlimited(MAY_READ);
+	char path[] = "/tmp/sc-tokens-XXXXXX";
+	struct sc_tokens *t = NULL;
+	struct sc_grant grant;
+	struct sc_err err;
+
+	CHECK_INT(close(mkstemp(path)), 0);
+	write_text(path, "prefix chat/ read secret\n");
+	CHECK_OK(sc_tokens_open(path, limited, &t, &err), &err);
+	unlink(path);
+	CHECK_INT(sc_tokens_allow(t, SC_SPAN("Bearer secret")), 0);
+	CHECK_INT(sc_tokens_grant(t, SC_SPAN("Bearer secret"), &grant), 0);
+	CHECK(sc_grant_allows(&grant, MAY_READ, SC_SPAN("chat/a")));
+	CHECK(!sc_grant_allows(&grant, MAY_PUBLISH, SC_SPAN("chat/a")));
+	CHECK(!sc_grant_allows(&reader, MAY_PUBLISH, SC_SPAN("chat/a")));
+	CHECK(!sc_grant_allows(&grant, MAY_READ, SC_SPAN("news/a")));
+	CHECK(sc_grant_withdrawn(&grant, false, MAY_READ, SC_SPAN("news/a")));
+	sc_grant_done(&grant);
+	sc_tokens_close(t);
+}
