@@ -4,8 +4,10 @@
 #include "archive_help.h"
 
 #include "archive/archive_internal.h"
+#include "archive/compare/losses.h"
 #include "archive/owner/gate.h"
 #include "archive/owner/rebuild.h"
+#include "archive/side/refused_internal.h"
 
 #define LINES_HASH "\"hash\":"
 
@@ -148,6 +150,9 @@ TEST(a_piece_with_the_right_name_is_compared)
 	forge_block(path, "[20,", true);
 	sc_archive_of(owner.archive)->ships.count--; /* as if it had appeared after the listing */
 	CHECK_INT(sc_archive_ship(owner.archive, &plain, &err), SC_E_DATA);
+	archiver_close(&owner);
+	CHECK_INT(archiver_open(log_path, SEIZES, &owner), SC_E_DATA);
+	CHECK_INT(err.cause, SC_CAUSE_DIVERGED);
 	end();
 }
 
@@ -428,4 +433,83 @@ TEST(recovered_rows_are_read_wherever_they_are)
 		CHECK_INT(verify_recovered(), 0);
 		end();
 	}
+}
+
+TEST(rows_that_were_given_up_keep_an_intact_object)
+{
+	struct sc_damage damage = { .hash = 0 };
+
+	prepare();
+	flip(file_of(in_log("sealed"), 0), 20);
+	CHECK_OK(sc_ranges_add(&damage.accepted, 1, 11, &err), &err);
+	CHECK_OK(sc_damage_write(owner.log, &damage, &err), &err);
+	sc_damage_done(&damage);
+	CHECK_INT(removable(SC_COPY_ARCHIVE), 1);
+	flip(object("sealed", 0), 20);
+	CHECK_INT(removable(SC_COPY_ARCHIVE), 11);
+	end();
+}
+
+TEST(an_open_owner_or_observer_compares_the_archive_again)
+{
+	struct sc_archiver *observer = NULL;
+	struct sc_log *backup = NULL;
+	char theirs[PATH_MAX];
+
+	snprintf(theirs, sizeof(theirs), "%s", seal_with_twin(31));
+	CHECK_OK(sc_archive_push(owner.archive, &plain, &err), &err);
+	CHECK_OK(sc_log_backup(owner.log, in_log("../backup/trades"), &err), &err);
+	CHECK_OK(sc_log_open(in_log("../backup/trades"), SC_LOG_READ, &backup, &err), &err);
+	CHECK_OK(sc_archive_open_recorded(backup, NULL, SC_ARCHIVE_DRY | SC_ARCHIVE_OBSERVE,
+					  &observer, &err),
+		 &err);
+	copy_file(theirs, object("sealed", 1));
+	CHECK_OK(sc_archive_check(observer, 1, 21, false, &plain, &err), &err);
+	CHECK_INT(sc_archive_of(observer)->fork, 11); /* a backup may have rows of its own */
+	CHECK_INT(sc_archive_check(owner.archive, 1, 21, true, &plain, &err), SC_E_DATA);
+	sc_archiver_close(observer);
+	sc_log_close(backup);
+	end();
+}
+
+TEST(a_changed_list_of_set_aside_messages_is_not_believed)
+{
+	const struct sc_pieces none = { .recovered = 1 };
+	struct sc_pieces list = { .items = NULL };
+
+	prepare();
+	CHECK_OK(sc_pieces_write(owner.archive, &none, &none, &err), &err);
+	CHECK_INT(sc_pieces_read(sc_archive_of(owner.archive), &list, &err), SC_STORED_VALID);
+	forge_digit(shelved("refused.json"), "\"recovered\":");
+	CHECK_INT(sc_pieces_read(sc_archive_of(owner.archive), &list, &err), SC_STORED_DAMAGED);
+	end();
+}
+
+static bool is_recorded_as_lost(void)
+{
+	struct sc_losses losses = { .latest_us = 0 };
+	bool is_lost;
+
+	CHECK_OK(sc_losses_read(owner.log, &losses, &err), &err);
+	is_lost = sc_ranges_overlap(&losses.rows[SC_LOSS_FOUND], 1, 11);
+	sc_losses_done(&losses);
+	return is_lost;
+}
+
+TEST(a_damaged_copy_does_not_end_a_recorded_loss)
+{
+	const struct sc_offsets rows = { 1, 11 };
+	struct sc_damage none = { .hash = 0 };
+
+	prepare();
+	flip(file_of(in_log("sealed"), 0), 20);
+	flip(object("sealed", 0), 20);
+	CHECK_OK(sc_losses_record(owner.log, rows, SC_LOSS_FOUND, &err), &err);
+	CHECK_OK(sc_archive_losses_update(owner.log, &none, &err), &err);
+	CHECK(is_recorded_as_lost());
+	CHECK_OK(sc_log_trim(owner.log, 11, &err), &err);
+	CHECK_OK(sc_archive_losses_revisit(sc_archive_of(owner.archive), &none, &err), &err);
+	CHECK(is_recorded_as_lost());
+	sc_damage_done(&none);
+	end();
 }

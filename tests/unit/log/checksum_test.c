@@ -310,3 +310,58 @@ TEST(a_repair_takes_no_changed_row_from_a_leftover_journal)
 	check_lost(1, LAST, "626-650");
 	end();
 }
+
+TEST(a_look_up_in_a_large_index_checks_its_entry)
+{
+	struct sc_sealed entry = { .rows = 1 };
+	struct sc_kv_txn *txn = NULL;
+	struct sc_state state;
+	uint64_t key = 1;
+
+	begin();
+	CHECK_OK(sc_index_begin(subject, &txn, &state, &err), &err);
+	for (uint64_t first = 1; first <= SC_SEGMENTS_SHARE + 1; first++)
+		CHECK_OK(sc_index_put(txn, SC_T_SEGMENTS, first, &entry, sizeof(entry), &err),
+			 &err);
+	CHECK_INT(sc_index_near(txn, SC_T_SEGMENTS, SC_AT_OR_BELOW, &key, &entry, sizeof(entry),
+				&err),
+		  1);
+	entry.rows++;
+	CHECK_OK(sc_kv_put(txn, SC_T_SEGMENTS, sc_u64_key(&key),
+			   sc_span((char *)&entry, sizeof(entry)), &err),
+		 &err);
+	CHECK_INT(sc_index_near(txn, SC_T_SEGMENTS, SC_AT_OR_BELOW, &key, &entry, sizeof(entry),
+				&err),
+		  SC_E_IO);
+	sc_index_abort(subject, &txn);
+	end();
+}
+
+static off_t bad_byte; /* of any file; 0 for none */
+
+ssize_t pread(int fd, void *data, size_t len, off_t at)
+{
+	if (!bad_byte || bad_byte < at || bad_byte >= at + (off_t)len)
+		return syscall(SYS_pread64, fd, data, len, at);
+	errno = EIO;
+	return -1;
+}
+
+static bool ends_unreadable(void)
+{
+	bool result;
+
+	bad_byte = line_at(file_of(1001), LAST);
+	result = sc_walk_ends_unreadable(subject, 1001, 0);
+	bad_byte = 0;
+	return result;
+}
+
+TEST(a_bad_sector_after_a_torn_block_is_not_the_end_of_a_journal)
+{
+	begin();
+	CHECK(ends_unreadable());
+	forge_digit(file_of(1001), "[1001,");
+	CHECK(!ends_unreadable());
+	end();
+}
