@@ -19,7 +19,7 @@
 
 static struct {
 	char texts[1024][CALL_SIZE];
-	size_t count;
+	_Atomic size_t count;
 	const char *failing; /* the next call that matches fails with ENOSPC */
 	const char *garbled; /* the next pwrite that matches stores a wrong byte, and succeeds */
 } calls;
