@@ -536,18 +536,21 @@ static int prepare(struct frame *f, int argc, char **argv, bool *ret_run, struct
 	return rc;
 }
 
-static bool stdout_is_left(void)
-{
-	struct pollfd p = { .fd = STDOUT_FILENO, .events = POLLOUT };
+/* A consumer that exits may close its pipe of acknowledgements a moment before our output. */
+#define LEAVING_MS 1000
 
-	return poll(&p, 1, 0) == 1 && (p.revents & (POLLERR | POLLHUP)) != 0;
+static bool stdout_is_left(int wait_ms)
+{
+	struct pollfd p = { .fd = STDOUT_FILENO };
+
+	return poll(&p, 1, wait_ms) == 1 && (p.revents & (POLLERR | POLLHUP)) != 0;
 }
 
 /* What stdio still holds must get out, and the file must have taken all of it. */
 static int finish_stdout(struct sc_err *err)
 {
 	int errnum = 0;
-	bool left = stdout_is_left();
+	bool left = stdout_is_left(0);
 
 	/* The errno of an early failure is gone by now; ferror still tells that there was one. */
 	if (fflush(stdout) != 0)
@@ -603,7 +606,7 @@ static int finish(int rc, struct sc_err *err)
 	sc_meter_end();
 	sc_say_finish();
 	sc_err_clear(&output);
-	if (rc == SC_E_IO && err->errnum == EPIPE && stdout_is_left())
+	if (rc == SC_E_IO && err->errnum == EPIPE && stdout_is_left(LEAVING_MS))
 		rc = 0;
 	if (rc < 0 && err->errnum == ECANCELED && sc_watchdog_signal()) {
 		sc_say(SC_ERROR, "%s%s%s: %s", err->tried, err->object[0] ? " " : "", err->object,

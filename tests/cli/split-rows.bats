@@ -59,6 +59,12 @@ each_line() { # [LINE at which it fails]
 	[[ -z $output && $(<c) == 1 ]]
 }
 
+@test "a consumer that closes its acknowledgements just before its input has left, which is no error" {
+	set -o pipefail
+	run -0 acknowledged_by sh -c 'head -n 6 >/dev/null; printf "1\n1\n1\n"; exec >&-; exec sleep 0.05'
+	[[ -z $output && $(<c) == 1 ]]
+}
+
 @test "one acknowledgement for a whole row finishes it" {
 	each_row() { while read -r line && read -r line && read -r line; do echo "${line:1:1}"; done; }
 	run -0 acknowledged_by each_row
