@@ -29,8 +29,8 @@ def start_sc(b, feed_port, directory):
 
 def start_streamcast(b, feed_port, directory):
     port, script = free_port(), os.path.join(ROOT, "tests", "bench", "peers", "streamcast_relay.py")
-    server = b.spawn([os.path.join(INTEROP, "venv", "bin", "python"), script, f"ws://127.0.0.1:{feed_port}/", str(port), directory,
-                      write_schema(directory)])
+    server = b.spawn([os.path.join(INTEROP, "venv", "bin", "python"), script, f"ws://127.0.0.1:{feed_port}/", str(port),
+                      directory, write_schema(directory)])
     wait_for(server, port, "streamcast")
     return [server], port
 

@@ -31,7 +31,8 @@ static inline void forge_save(const char *path, struct sc_bytes *file)
 
 static inline void forge_next_digit(char *at)
 {
-	at += strcspn(at, "0123456789");
+	while (*at < '0' || *at > '9')
+		at++;
 	*at = *at == '7' ? '8' : '7';
 }
 
