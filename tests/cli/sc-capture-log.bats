@@ -107,8 +107,10 @@ metric() { grep -qs "^sc_capture_$2{.*} $3\$" "$1.prom"; } # FILE NAME PATTERN
 		sc-capture -v --source-cmd 'printf 2' --log t --exit-on-close 1000 # no newline, so nothing follows the row
 	wait_for has trace fdatasync
 	wait_for grep '^SigBlk:.*0...$' "/proc/$pid/status" # its loop no longer reads SIGTERM
+	tracer=$(awk '/^TracerPid/ {print $2}' "/proc/$pid/status")
+	sc_suspend "$tracer" # a signal is lost if strace takes it, and dies before it passes it on
 	kill -TERM "$pid"
-	kill -KILL "$(awk '/^TracerPid/ {print $2}' "/proc/$pid/status")"
+	kill -KILL "$tracer"
 	await capture
 	[[ $ended == 143 ]]
 	has capture.err '1 messages, 1 lines'
