@@ -368,6 +368,7 @@ static int add_outage(struct sc_ledger *l, struct sc_outage *outage, struct sc_b
 		/* Earlier releases let a revised outage hide a gap that does not begin before it. */
 		if (!strcmp(outage->kind, "gap") && outage->began_us == l->extensible.began_us)
 			outage->began_us--;
+		l->gap_order_us = MAX(l->gap_order_us, sc_outage_order_us(outage));
 		l->report->status.gaps++;
 		l->report->status.gap_us = (uint64_t)outage->ended_us;
 		l->report->changed = true;
@@ -450,17 +451,21 @@ static int write_sides(struct sc_ledger *l, uint64_t last, const struct sc_batch
 	return rc;
 }
 
-/* A commit can come long after its rows, so the next leader's outage must not begin at its time. */
+/*
+ * A commit can come long after its rows, so the next leader's outage must not begin at its time.
+ * The marks lag behind the rows, and alone would put that outage before a gap in earlier rows.
+ */
 static int put_heard_note(const struct sc_ledger *l, struct sc_bytes *out)
 {
 	struct sc_span rest = sc_bytes_span(&l->waiting_times), text;
 	struct sc_note note = { .name = SC_SPAN(SC_NOTE_HEARD) };
 	char digits[20];
-	uint64_t line;
+	uint64_t line, heard_us = l->report->status.heard_us;
 
-	note.value = sc_span(digits, sc_u64_digits(digits, l->report->status.heard_us));
 	while (next_due(&rest, l->annotated, &line, &text))
-		note.value = text;
+		heard_us = split_number(&text);
+	heard_us = MAX(heard_us, (uint64_t)l->gap_order_us);
+	note.value = sc_span(digits, sc_u64_digits(digits, heard_us));
 	return sc_ext_put_note(out, &note);
 }
 

@@ -57,6 +57,7 @@ struct sc_ledger {
 	bool has_gap;     /* since `extensible` began */
 	uint64_t handled; /* the last line that is stored or set aside */
 	int64_t deaf_us, warning_due_us;
+	int64_t gap_order_us; /* the latest sc_outage_order_us of this run's gaps */
 	struct sc_bytes waiting_notes, waiting_outages, waiting_times,
 		waiting_receipts;      /* each entry has its line */
 	struct sc_bytes interim_notes; /* likewise: the last line of its message */

@@ -64,6 +64,16 @@ expire() {
 	[[ $(outages b/t 'select(.kind == "gap") | .next_offset') == '[3,4]' ]]
 }
 
+@test "gaps stay in order when a leader stops after its last commit" {
+	replication_setup
+	feed text 1 want 1 text 2 text 4 next text 7
+	start a sc-capture --url "$url" --reply 'select(. == 1)' --sequence . --store "$store" --log a/t
+	wait_for eval 'sc-log info --json a/t | jq -en "input.rows == 3"'
+	stop a
+	run -1 capture --sequence . --store "$store" --log b/t -n 1
+	[[ $(outages b/t 'select(.kind == "gap") | .next_offset') == '[3,4]' ]]
+}
+
 @test "replicas get the outages of a run that stored no row" {
 	replication_setup
 	set -- --log a/t --store "$store" --sequence . --map 'select(. != 5)' --exit-on-close 1000
