@@ -266,7 +266,7 @@ check-format: ## check formatting, banned calls and the sizes of files and funct
 	@tests/lint.sh format
 
 lint: check-format ## also run the linters and both compilers, and look for stray files
-	@tests/lint.sh code
+	@SC_LINT_WARNINGS='$(WARN)' tests/lint.sh code
 
 format: ## lay out sources as .clang-format says
 	@clang-format -i $(if $(FILES),$(FILES),$(SOURCES))

@@ -6,6 +6,7 @@
 # A file is new unless it existed in the first release, under this name or an earlier one.
 # SC_LINT_ANALYZED names a commit that has passed. A file that is unchanged since then, as is .clang-tidy,
 # gets all checks but those of the static analyzer, which take nine tenths of the time.
+# SC_LINT_WARNINGS has the compiler's warning flags, which `make lint` sets.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -36,14 +37,16 @@ was_analyzed() { # FILE
 	git --no-optional-locks diff --quiet "$SC_LINT_ANALYZED" -- .clang-tidy "$1"
 }
 
-tidy() { # HEADER_FILTER FILE
-	local flags=(-std=gnu11 -D_GNU_SOURCE '-DSC_VERSION="0"' -Ilib) options=(--quiet "--header-filter=$1")
+tidy() { # FILES_PER_PROCESS [OPTION]... <FILES
+	local flags
 
-	! was_analyzed "$2" || options+=('--checks=-clang-analyzer-*')
+	read -ra flags <<<"-std=gnu11 -D_GNU_SOURCE -DSC_VERSION=\"0\" -Ilib -fno-caret-diagnostics ${SC_LINT_WARNINGS-}"
+	flags+=(-Wno-unused-function -Wno-unused-const-variable) # a header does not use what it defines
 	# The analyzer's default budget for a function is nine times larger, and takes too long.
-	clang-tidy "${options[@]}" "$2" -- "${flags[@]}" -fno-caret-diagnostics -Xclang -analyzer-config -Xclang max-nodes=25000
+	flags+=(-Xclang -analyzer-config -Xclang max-nodes=25000)
+	xargs -r -d '\n' -n "$1" -P "$(nproc)" sh -c 'clang-tidy "$@" --' - \
+		--quiet "--header-filter=/(-$headers)$" "${flags[@]/#/--extra-arg=}" "${@:2}"
 }
-export -f was_analyzed tidy
 
 files=("$@")
 if [[ $# -eq 0 ]]; then
@@ -54,12 +57,12 @@ if [[ $# -eq 0 ]]; then
 	mapfile -t files < <(git ls-files --cached --others --exclude-standard | grep -vxFf <(released_files))
 fi
 
-c=() python=() typed=() headers=
+analyzed='' unanalyzed='' python=() typed=() headers=
 for file in "${files[@]}"; do
 	[[ -f $file ]] || continue
 	case $file in
 	tests/*.h) headers+="|${file##*/}" ;; # checked through the tests that include them
-	*.[ch]) c+=("$file") ;;
+	*.[ch]) if was_analyzed "$file"; then analyzed+=$file$'\n'; else unanalyzed+=$file$'\n'; fi ;;
 	tests/*.py) python+=("$file") ;;
 	*.py) python+=("$file") typed+=("$file") ;;
 	examples/*) if head -n 1 "$file" | grep -q '^#!.*python'; then python+=("$file") typed+=("$file"); fi ;;
@@ -67,9 +70,8 @@ for file in "${files[@]}"; do
 done
 
 status=0
-if [[ ${#c[@]} -gt 0 ]]; then
-	printf '%s\n' "${c[@]}" | xargs -P "$(nproc)" -I {} bash -c 'tidy "$@"' tidy "/(-$headers)$" {} || status=1
-fi
+printf %s "$analyzed" | tidy 20 '--checks=-clang-analyzer-*' || status=1
+printf %s "$unanalyzed" | tidy 1 || status=1 # the analyzer misjudges va_list in every file but its first
 if [[ ${#python[@]} -gt 0 ]]; then
 	install_ruff
 	"$tools/bin/ruff" check --quiet "${python[@]}" || status=1

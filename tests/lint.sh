@@ -94,7 +94,7 @@ compilers() {
 	local compiler
 	local -A level=([gcc]=-O2 [clang]=-fsyntax-only) # only gcc's warnings depend on the optimizer
 
-	for compiler in ${SC_LINT_COMPILERS:-gcc clang}; do
+	for compiler in ${SC_LINT_COMPILERS-gcc clang}; do
 		need "$compiler" || continue
 		if ! make --no-print-directory -s -k -j2 OUT="build/lint-$compiler" CC="$compiler" WERROR=1 objects \
 			CFLAGS="${level[$compiler]}" UNIT_CFLAGS= >"build/lint-$compiler.log" 2>&1; then
