@@ -202,8 +202,8 @@ demo-cluster: deps ## run three sc-streams nodes on a local S3 server and kill o
 	@SC_BUILD=$(OUT) python3 -B tests/interop/cluster/demo.py
 
 # The sanitizers intercept C++ exceptions, which DuckDB throws, and need libstdc++ for that at start-up.
-# A static runtime starts faster, and the tests start tens of thousands of processes.
-sanitized = OUT=build/$(1) HARDEN= CFLAGS='-O1 -g1' EXTRA_CFLAGS='$(2)' \
+# A static runtime starts faster, and the tests start tens of thousands of processes. -Og compiles a third faster than -O1.
+sanitized = OUT=build/$(1) HARDEN= CFLAGS='-Og -g1' EXTRA_CFLAGS='$(2)' \
 	EXTRA_LDFLAGS='$(2) $(3) -Wl,--no-as-needed -l:libstdc++.so.6'
 share_downloads = mkdir -p build/$(1)/lib && rm -rf build/$(1)/lib/sc && ln -s "$(abspath $(OUT))/lib/sc" build/$(1)/lib/sc
 # The tests of the code that starts threads, longest first.
