@@ -323,3 +323,42 @@ damage_unshipped() {
 	sc-seal t --scrub 0
 	has_rows t 2000
 }
+
+# mix [OPTION...]: the first commit of the journal is replaced by a later one from a copy of the log.
+mix() {
+	cp -a t other
+	commit 1001 2001 3001
+	sc-seal t -A A "$@"
+	seq 5001 6000 >input
+	sc-log append -q other <input
+	cp "$journal" right
+	dd if="other/${journal#t/}" of="$journal" bs=$(($(byte_of 2000) + 12)) count=1 conv=notrunc status=none
+	run -65 --separate-stderr sc-seal t -A A --force --json "$@"
+	reported '.why == "diverged" and (.reason | contains("chain breaks before offset 2001"))'
+}
+
+@test "rows from a diverged copy are reported until the right journal is back" {
+	mix
+	run -65 sc-seal t -A A --force --scrub 0
+	run -65 sc-log verify t
+	fails_check damage
+	cp right "$journal"
+	sc-seal t -A A --force
+	whole 4000
+}
+
+@test "shipped rows replace those from a diverged copy once the journal is moved away" {
+	mix --ship
+	mv "$journal" suspect
+	sc-seal t -A A --force --ship
+	whole 4000
+}
+
+@test "reindex accepts rows from a diverged copy" {
+	mix
+	run -1 follow 'sc-log reindex'
+	sc-seal t -A A --force
+	sc-log verify t
+	sc-log check t
+	sc-catchup A/t --payload | cmp - <(seq 1000 && seq 5001 6000 && seq 2001 4000)
+}

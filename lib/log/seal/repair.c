@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "base/file.h"
+#include "log/breaks.h"
 #include "log/hole.h"
 #include "log/seal/seal_internal.h"
 
@@ -79,6 +80,9 @@ static int verify_journal(struct sc_log *log, const struct sc_state *state, uint
 					.end = bounds.next };
 	t->journal = name;
 	t->bytes = bounds.end;
+	rc = sc_breaks_check(log, name, bounds.next.offset, err);
+	if (rc < 0)
+		return rc;
 	rc = verify_blocks(log, name, bounds.end, err);
 	if (rc != SC_E_DATA && (rc < 0 || bounds.joined))
 		return rc;
@@ -281,6 +285,20 @@ static int remove_journals(struct sc_seal *seal, uint64_t first, uint64_t next, 
 	return rc < 0 ? rc : sc_journal_sync_dir(seal->log, err);
 }
 
+/* Replaces the journals from FIRST on. The segments will fit their neighbours, which would hide a break. */
+static int rewrite_journals(struct sc_seal *seal, uint64_t first, const struct sc_rewrite *range,
+			    const struct sc_seal_options *o, struct sc_err *err)
+{
+	int rc = sc_breaks_check(seal->log, first, range->end.offset, err);
+
+	if (rc == 0)
+		rc = sc_rewrite(seal, range, o, err);
+	if (rc != 1)
+		return rc;
+	rc = remove_journals(seal, first, range->end.offset, err);
+	return rc < 0 ? rc : 1;
+}
+
 int sc_repair_journals(struct sc_seal *seal, uint64_t damaged,
 		       const struct sc_repair_source *source, const struct sc_seal_options *o,
 		       struct sc_err *err)
@@ -303,10 +321,8 @@ int sc_repair_journals(struct sc_seal *seal, uint64_t damaged,
 	if (rc == 1) {
 		range.first = MAX(start.journal, state.sealed_next);
 		range.resumes = start.journal < state.sealed_next;
-		rc = sc_rewrite(seal, &range, o, err);
+		rc = rewrite_journals(seal, start.journal, &range, o, err);
 	}
-	if (rc == 1 && (rc = remove_journals(seal, start.journal, range.end.offset, err)) == 0)
-		return 1;
 	return rc == SC_E_NOLOG ? sc_log_gone(seal->log, err) : rc; /* or trimmed meanwhile */
 }
 
@@ -336,9 +352,7 @@ static int repair_hole_with_journal(struct sc_seal *seal, const struct target *h
 		return 0; /* rows before a part that was just repaired remain lost */
 	rc = find_anchor_after(seal, journal, 0, &range.end, err);
 	if (rc == 1)
-		rc = sc_rewrite(seal, &range, o, err);
-	if (rc == 1 && (rc = remove_journals(seal, journal, range.end.offset, err)) == 0)
-		return 1;
+		rc = rewrite_journals(seal, journal, &range, o, err);
 	return rc == SC_E_DATA ? 0 : rc;
 }
 

@@ -42,7 +42,7 @@ struct rewrite {
 	uint64_t lost_first, lost_last;     /* the first that it lacks */
 	/* the part that is being written */
 	struct sc_seal_file file;
-	struct sc_sealed part; /* its offsets, rows and bytes so far */
+	struct sc_sealed part; /* its offsets, rows, bytes and last time so far */
 };
 
 static int keep_checkpoint(struct rewrite *w, struct sc_span checkpoint)
@@ -402,13 +402,20 @@ static int may_end_part(struct rewrite *w)
 	return adopt_counts(w, rows, info->tie.bytes_before + info->bytes) ? end_part(w) : 0;
 }
 
+/* Times cannot fall within a segment, but they can where the rows of two copies meet. */
+static bool time_falls_at_break(const struct rewrite *w, const struct sc_run *run)
+{
+	return run->appended_us < w->part.last_us &&
+	       sc_hole_accepted(w->log, w->at.rows, w->at.rows);
+}
+
 /* Adds RUN, unless it ends the part instead: the caller then reads from w->at again. */
 static int add_run(struct rewrite *w, const struct sc_run *run)
 {
 	const struct sc_schema_mark schema = sc_settings_schema_at(&w->log->settings, run->first);
 	int rc = 0;
 
-	if (w->part.first && w->part.schema != schema.version)
+	if (w->part.first && (w->part.schema != schema.version || time_falls_at_break(w, run)))
 		return end_part(w);
 	if (!w->part.first) {
 		w->part = (struct sc_sealed){ .first = run->first, .schema = schema.version };
@@ -421,6 +428,7 @@ static int add_run(struct rewrite *w, const struct sc_run *run)
 		return refuse_different(w);
 	w->stopped = w->file.stopped;
 	w->part.last = run->last;
+	w->part.last_us = run->appended_us;
 	w->part.rows += run->rows;
 	w->part.bytes += run->lines.len;
 	w->at.offset = run->last + 1;

@@ -65,7 +65,7 @@ void sc_seal_report(const struct sc_seal *seal, struct sc_seal_report *ret_repor
 
 /* Finished journals, whole ones, into segments of about the target; a rest of less than half of it
  * waits for age or force. SC_E_DATA: the rows before a damaged journal are sealed, and the others wait
- * for sc_repair_file, reindex or `passes_damage`. */
+ * for sc_repair_file, reindex or `passes_damage`. Only reindex lets it pass a break (log/breaks.h). */
 int sc_seal_run(struct sc_seal *seal, const struct sc_seal_options *options, struct sc_err *err);
 /* 1 and the oldest finished journal, as an uncompressed segment; 0: there is none. */
 int sc_seal_oldest_journal(struct sc_seal *seal, struct sc_sealed *ret_journal, struct sc_err *err);

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "base/file.h"
+#include "log/breaks.h"
 #include "log/seal/seal_internal.h"
 
 #define MANY 8
@@ -88,6 +89,7 @@ static int write_segment(struct sc_seal *seal, const struct sc_seal_options *o,
 		file.total = bytes_of(items, count);
 		tie = info->tie; /* its checkpoint is borrowed: the last one stays open */
 		if (i > 0) {
+			rc = sc_breaks_check_segment(seal->log, tier, &first.after, err);
 			tie.before = first.before;
 			tie.rows_before = first.rows_before;
 			tie.bytes_before = first.bytes_before;
@@ -195,6 +197,9 @@ int sc_seal_compact(struct sc_seal *seal, const struct sc_seal_options *o, struc
 		rc = compact(seal, o, items + from, many, &failed, err);
 		if (rc == SC_E_DATA && !damage.code)
 			damage = err ? *err : (struct sc_err){ .code = rc };
+		/* The file before a break must stay replaceable too. */
+		if (rc == SC_E_DATA && failed && sc_err_has_cause(err, SC_CAUSE_DIVERGED))
+			items[from + failed - 1].bytes = target;
 		if (rc == SC_E_DATA || rc == SC_E_NOLOG) {
 			items[from + failed].bytes = target; /* no window includes it any more */
 			rc = sc_log_gone(seal->log, err);

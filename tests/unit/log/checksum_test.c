@@ -68,6 +68,8 @@ TEST(a_block_of_another_chain_is_not_verified_or_shipped)
 	begin();
 	forge_block(file_of(601), "[626,", true);
 	check_first_journal_is_refused();
+	CHECK_INT(sc_log_reindex(log_path, &err), 1);
+	check_first_journal_is_refused(); /* so that a repair seals it */
 	end();
 }
 
@@ -80,6 +82,78 @@ TEST(a_journal_must_end_as_its_successor_or_the_index_records)
 	forge_block(file_of(1001), "[1100,", true);
 	CHECK_INT(verify_log(), SC_E_DATA);
 	log_done();
+}
+
+/* The journal at FIRST stays, and so does the break, until reindex accepts it. */
+static void check_sealing_waits(uint64_t first)
+{
+	const struct sc_seal_options passing = { .force = true, .passes_damage = true };
+
+	CHECK_INT(seal_with(subject, &forced), SC_E_DATA);
+	CHECK(err.cause == SC_CAUSE_DIVERGED && err.first == first);
+	CHECK_INT(seal_with(subject, &passing), SC_E_DATA);
+	CHECK_INT(state_now().sealed_next, first);
+	CHECK_INT(verify_file(first), SC_E_DATA);
+	CHECK_INT(verify_log(), SC_E_DATA);
+	CHECK_INT(sc_log_reindex(log_path, &err), 1);
+	CHECK_OK(sc_log_rebuild_index(log_path, &err), &err);
+	CHECK_OK(seal_with(subject, &forced), &err);
+	CHECK_INT(state_now().sealed_next, LAST + 1);
+	CHECK_OK(sc_log_rebuild_index(log_path, &err), &err);
+}
+
+TEST(a_break_inside_a_journal_is_sealed_only_once_accepted)
+{
+	begin();
+	forge_block(file_of(801), "[826,", true);
+	CHECK_OK(sc_log_rebuild_index(log_path, &err), &err);
+	check_sealing_waits(801);
+	CHECK_OK(verify_log(), &err);
+	end();
+	begin();
+	forge_block(file_of(1001), "[1026,", true);
+	check_sealing_waits(1001);
+	end();
+}
+
+TEST(a_break_between_files_is_sealed_only_once_accepted)
+{
+	begin();
+	forge_index(file_of(401), "\"after\":{\"hash\":");
+	check_sealing_waits(601);
+	end();
+	begin();
+	forge_block(file_of(601), "[800,", true);
+	check_sealing_waits(601);
+	end();
+	begin();
+	forge_block(file_of(1001), "[1100,", true);
+	check_sealing_waits(1001);
+	end();
+}
+
+TEST(damage_does_not_hide_a_later_break)
+{
+	begin();
+	forge_digit(file_of(601), "[626,");
+	forge_block(file_of(601), "[701,", true);
+	check_sealing_waits(601);
+	end();
+}
+
+TEST(a_break_is_compacted_only_once_accepted)
+{
+	const struct sc_seal_options compacting = { .every = true };
+
+	begin();
+	forge_index(file_of(201), "\"after\":{\"hash\":");
+	CHECK_INT(seal_with(subject, &compacting), SC_E_DATA);
+	CHECK_INT(verify_log(), SC_E_DATA);
+	CHECK_INT(state_now().segments, 3);
+	CHECK_INT(sc_log_reindex(log_path, &err), 1);
+	CHECK_OK(seal_with(subject, &compacting), &err);
+	CHECK_INT(state_now().segments, 1);
+	end();
 }
 
 static void check_last_commit_is_ignored(void)
