@@ -8,6 +8,15 @@
 
 #define CHUNK_BYTES (1U << 20)
 
+struct chain_break {
+	uint64_t rows;   /* before it, as `holes` in log.json counts them */
+	uint64_t offset; /* the first after it */
+};
+struct sink {
+	int (*found)(void *arg, struct chain_break at); /* a negative result ends the search */
+	void *arg;
+};
+
 /* Whether a file that records ROWS and PREV before it may come after the block with HASH. */
 static bool follows(const struct sc_log *log, uint64_t rows, const struct sc_hash *prev,
 		    const struct sc_hash *hash)
@@ -43,11 +52,11 @@ bool sc_breaks_after_segment(struct sc_log *log, uint64_t journal, uint64_t rows
 	return breaks;
 }
 
-int sc_breaks_find(const struct sc_log *log, const struct sc_place *start,
-		   const struct sc_bounds *bounds, const struct sc_break_sink *sink,
-		   struct sc_err *err)
+/* Reports the breaks inside the journal at START and at its end, including accepted ones. */
+static int find_breaks(const struct sc_log *log, const struct sc_place *start,
+		       const struct sc_bounds *bounds, const struct sink *sink, struct sc_err *err)
 {
-	const struct sc_break end = { bounds->next.rows, bounds->next.offset };
+	const struct chain_break end = { bounds->next.rows, bounds->next.offset };
 	struct sc_block block, previous = { .last = 0 };
 	struct sc_walk walk;
 	const char *data;
@@ -65,7 +74,7 @@ int sc_breaks_find(const struct sc_log *log, const struct sc_place *start,
 		if (rc != 1 || block.first >= end.offset) /* such a block was never committed */
 			break;
 		if (has_previous && !sc_hash_same(&block.prev, &previous.hash))
-			rc = sink->found(sink->arg, (struct sc_break){ rows, block.first });
+			rc = sink->found(sink->arg, (struct chain_break){ rows, block.first });
 		rows += block.rows;
 		previous = block;
 		has_previous = true;
@@ -79,6 +88,34 @@ int sc_breaks_find(const struct sc_log *log, const struct sc_place *start,
 	    sc_breaks_after_block(log, bounds->following, &previous.hash))
 		return sink->found(sink->arg, end);
 	return 0;
+}
+
+struct listing {
+	struct sc_log *log;
+	struct sc_pair_list *holes;
+	struct sc_err *err;
+};
+
+static int add_accepted(void *arg, struct chain_break at)
+{
+	const struct listing *l = arg;
+
+	if ((l->log->accepts_loss && sc_log_forgives(l->log)) ||
+	    sc_hole_accepted(l->log, at.rows, at.rows))
+		return sc_pair_list_add(l->holes, at.rows, at.rows, l->err);
+	return 0;
+}
+
+int sc_breaks_list_accepted(struct sc_log *log, const struct sc_place *start,
+			    const struct sc_bounds *bounds, struct sc_pair_list *holes,
+			    struct sc_err *err)
+{
+	struct listing listing = { log, holes, err };
+	const struct sink sink = { add_accepted, &listing };
+
+	if (!log->accepts_loss && !log->settings.holes.count)
+		return 0; /* a routine rebuild does not read whole journals */
+	return find_breaks(log, start, bounds, &sink, err);
 }
 
 static void describe(const struct sc_log *log, const char *tried, uint64_t offset,
@@ -121,7 +158,7 @@ struct check {
 	struct sc_err *err;
 };
 
-static int refuse(const struct check *c, struct sc_break at, const char *suspects)
+static int refuse(const struct check *c, struct chain_break at, const char *suspects)
 {
 	const uint64_t first = MAX(c->start.journal, MAX(c->state.floor, c->state.sealed_next));
 	char path[PATH_MAX];
@@ -136,7 +173,7 @@ static int refuse(const struct check *c, struct sc_break at, const char *suspect
 	return SC_E_DATA;
 }
 
-static int on_break(void *arg, struct sc_break at)
+static int on_break(void *arg, struct chain_break at)
 {
 	const struct check *c = arg;
 
@@ -147,15 +184,15 @@ static int on_break(void *arg, struct sc_break at)
 
 static int check_journal(struct check *c, uint64_t name)
 {
-	const struct sc_break_sink sink = { on_break, c };
+	const struct sink sink = { on_break, c };
 	int rc = sc_find_start(c->log, &c->state, name, &c->start, NULL, c->err);
 
 	if (rc == 0)
 		rc = sc_find_bounds(c->log, &c->state, name, &c->bounds, c->err);
 	if (rc == 0 && sc_breaks_after_segment(c->log, name, c->start.rows))
-		rc = refuse(c, (struct sc_break){ c->start.rows, name },
+		rc = refuse(c, (struct chain_break){ c->start.rows, name },
 			    "this journal or the segment before it");
-	return rc < 0 ? rc : sc_breaks_find(c->log, &c->start, &c->bounds, &sink, c->err);
+	return rc < 0 ? rc : find_breaks(c->log, &c->start, &c->bounds, &sink, c->err);
 }
 
 int sc_breaks_check(struct sc_log *log, uint64_t first, uint64_t next, struct sc_err *err)

@@ -13,25 +13,16 @@
 
 #include "log/log_internal.h"
 
-struct sc_break {
-	uint64_t rows;   /* before it, as `holes` in log.json counts them */
-	uint64_t offset; /* the first after it */
-};
-struct sc_break_sink {
-	int (*found)(void *arg, struct sc_break at); /* a negative result ends the search */
-	void *arg;
-};
-
 /* Whether JOURNAL is intact at its start, and does not continue the block with HASH. */
 bool sc_breaks_after_block(const struct sc_log *log, uint64_t journal, const struct sc_hash *hash);
 /* The same for the segment that directly precedes JOURNAL, which has ROWS rows before it. */
 bool sc_breaks_after_segment(struct sc_log *log, uint64_t journal, uint64_t rows);
-/* Reports the breaks inside the journal at START and at its end, including accepted ones. */
-int sc_breaks_find(const struct sc_log *log, const struct sc_place *start, const struct sc_bounds *bounds,
-		   const struct sc_break_sink *sink, struct sc_err *err);
+/* Adds the accepted breaks inside the journal at START and at its end to HOLES. Reindex accepts all. */
+int sc_breaks_list_accepted(struct sc_log *log, const struct sc_place *start, const struct sc_bounds *bounds,
+			    struct sc_pair_list *holes, struct sc_err *err);
 /*
- * SC_E_DATA, with its offsets, if a journal from FIRST to below NEXT has such a break, or one after a
- * segment, that reindex has not accepted.
+ * SC_E_DATA, with its offsets, if a journal from FIRST to below NEXT has a break, inside it or at
+ * either end, that reindex has not accepted.
  */
 int sc_breaks_check(struct sc_log *log, uint64_t first, uint64_t next, struct sc_err *err);
 /* The same, without offsets, for a break between TIER and the segment that ends with HASH. */

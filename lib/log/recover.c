@@ -615,28 +615,6 @@ static int inspect_journal(struct scan *s, const struct sc_place *start,
 	return note_hole(s, m.lost_from, bounds->joined ? to : MAX(to, m.lost_from + 1));
 }
 
-/* Only reindex accepts a new break. Unlike one after a segment, it does not keep the log closed. */
-static int note_break(void *arg, struct sc_break at)
-{
-	struct scan *s = arg;
-
-	if ((s->log->accepts_loss && sc_log_forgives(s->log)) ||
-	    sc_hole_accepted(s->log, at.rows, at.rows))
-		return sc_pair_list_add(&s->holes, at.rows, at.rows, s->err);
-	return 0;
-}
-
-/* Reads a finished journal if its breaks may have to be accepted or confirmed. */
-static int inspect_chain(struct scan *s, const struct sc_place *start,
-			 const struct sc_bounds *bounds)
-{
-	const struct sc_break_sink sink = { note_break, s };
-
-	if (!s->log->accepts_loss && !s->log->settings.holes.count)
-		return 0;
-	return sc_breaks_find(s->log, start, bounds, &sink, s->err);
-}
-
 /* The first journal follows the last segment, or is partly in it. */
 static int check_first(struct scan *s, const struct sc_place *start)
 {
@@ -687,7 +665,7 @@ static int index_journals(struct scan *s, const uint64_t *names, size_t count)
 		b.joined = anchor.prev_journal == name;
 		rc = inspect_journal(s, &start, &b);
 		if (rc == 0)
-			rc = inspect_chain(s, &start, &b);
+			rc = sc_breaks_list_accepted(s->log, &start, &b, &s->holes, s->err);
 	}
 	return rc;
 }

@@ -132,6 +132,33 @@ TEST(a_break_between_files_is_sealed_only_once_accepted)
 	end();
 }
 
+static void restart_chain(const char *empty_journal)
+{
+	struct sc_bytes file;
+	struct sc_block anchor;
+
+	forge_find(empty_journal, sc_log_stream_id(subject), &file);
+	CHECK(sc_block_parse(file.data, &anchor));
+	anchor.prev = sc_block_genesis(sc_log_stream_id(subject));
+	sc_block_seal(file.data, &anchor);
+	forge_save(empty_journal, &file);
+}
+
+TEST(a_restart_of_the_chain_is_no_break)
+{
+	begin();
+	CHECK_OK(seal_with(subject, &forced), &err);
+	restart_chain(file_of(LAST + 1));
+	sc_log_close(subject);
+	drop_index();
+	subject = open_log(SC_LOG_APPEND);
+	add_rows(subject, LAST + 1, LAST + 1, 1);
+	CHECK_OK(seal_with(subject, &forced), &err);
+	CHECK_OK(seal_with(subject, &(struct sc_seal_options){ .every = true }), &err);
+	CHECK_INT(state_now().segments, 1);
+	end();
+}
+
 TEST(damage_does_not_hide_a_later_break)
 {
 	begin();
