@@ -20,6 +20,7 @@
 
 #include "base/advice.h"
 #include "base/file.h"
+#include "log/breaks.h"
 #include "log/log_internal.h"
 #include "log/record.h"
 
@@ -663,6 +664,8 @@ static int index_journals(struct scan *s, const uint64_t *names, size_t count)
 		b.next = (struct sc_log_point){ b.following, next.rows, next.bytes, 0 };
 		b.joined = anchor.prev_journal == name;
 		rc = inspect_journal(s, &start, &b);
+		if (rc == 0)
+			rc = sc_breaks_list_accepted(s->log, &start, &b, &s->holes, s->err);
 	}
 	return rc;
 }
