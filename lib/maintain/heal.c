@@ -606,6 +606,8 @@ static void describe(struct sc_round *r, int tier, struct sc_offsets rows, struc
 {
 	if (tier == SC_RETAIN_LOCAL && r->unrepaired.code && r->unrepaired.last >= rows.first) {
 		*err = r->unrepaired;
+		if (sc_err_has_cause(err, SC_CAUSE_DIVERGED))
+			return; /* no row is unreadable, and it has its own advice */
 	} else {
 		sc_err_set(err, SC_E_DATA, "cannot repair", "%s with %s is damaged",
 			   tier == SC_RETAIN_LOCAL ? "the local file" : "the archived object",
