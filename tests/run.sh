@@ -139,7 +139,7 @@ job() {
 	done
 	if [[ $suite == previous ]]; then
 		repeated=$(finished_cases "$name")
-	elif twin=$(twin_of "$suite/$name" "$source"); then
+	elif twin=$(twin_of "$suite/$name"); then
 		repeated=$(unchanged_cases "$source" | grep -vxF -e "${omitted_of[$twin]}")
 	fi
 	if [[ -n ${repeated-} ]]; then
@@ -205,7 +205,8 @@ suite_previous() {
 
 	[[ -d $work/previous ]] || tests/released/checkout.sh "$previous" "$work/previous" || exit
 	for file in "$work"/previous/tests/cli/*.bats; do
-		job previous "cli/$(basename "$file" .bats)" 900 tap "$file" "$file"
+		name=${file##*/}
+		job previous "cli/${name%.bats}" 900 tap "$file" "$file"
 	done
 	for file in "$work"/previous/examples/*.sh; do
 		job previous "examples/$(basename "$file" .sh)" 900 status "$file" "$file"
@@ -214,7 +215,7 @@ suite_previous() {
 		file=tests/$name.bats
 		[[ -f $work/previous/$file ]] || continue
 		job previous "$name" 900 tap "$work/previous/$file" "$work/previous/$file"
-		cmp -s <(code_of "$work"/previous/examples/feeds/*.options) <(code_of "$work"/previous/upgraded/examples/feeds/*.options) ||
+		cmp -s <(recipes_for "$name" "$work/previous") <(recipes_for "$name" "$work/previous/upgraded") ||
 			job previous "upgraded/$name" 900 tap "$work/previous/upgraded/$file" "$work/previous/upgraded/$file"
 	done
 }

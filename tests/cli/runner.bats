@@ -122,15 +122,28 @@ runner() { env -i "${settings[@]}" PATH="${PATH//"$BATS_LIBEXEC:"/}" SC_PREVIOUS
 	[[ ${lines[-1]} == '1 passed, 1 failed' ]]
 }
 
+@test "a case runs in both trees if it reads its tree, also through functions or its set-up" {
+	printf '%s\n' 'inner() { ls "$SC_ROOT"; }' 'outer() { inner; }' '@test "reads" { outer; }' '@test "other" { :; }' |
+		tee tests/cli/{b,c}.bats
+	echo 'setup() { outer; }' >>tests/cli/c.bats
+	release
+	run -0 runner --after quick previous/cli/b previous/cli/c
+	[[ $output == *'cli/b: 1 passed'* && $output == *'cli/c: 2 passed'* ]]
+}
+
 @test "the released feed tests run with the released recipes, and with today's if they differ" {
 	interop_file feeds venv 'grep -e --old "$SC_ROOT/examples/feeds/a.options"'
 	mkdir {examples,tests/interop}/feeds
-	touch tests/interop/feeds/mock.py examples/books/a.options
-	echo --old >examples/feeds/a.options
+	touch examples/books/a.options
+	echo 'class A: pass' >tests/interop/feeds/mock.py
+	echo --old | tee examples/feeds/{a,unmocked}.options
 	release
 	echo '# a comment' >>examples/feeds/a.options
 	run -0 runner previous/feeds interop
 	[[ ${lines[-1]} == '1 passed, 0 failed' && $(<installed) == venv ]]
+	echo --added >>examples/feeds/unmocked.options
+	run -0 runner previous/feeds
+	[[ ${lines[-1]} == '1 passed, 0 failed' ]]
 	echo --added >>examples/feeds/a.options
 	run -0 runner previous/feeds interop
 	[[ ${lines[-1]} == '2 passed, 0 failed' ]]
