@@ -61,9 +61,9 @@ download() {
 	rm tools/npm tools/pip3
 	download duckdb NPM_CONFIG_REGISTRY="$mirror/npm"
 	# The real pip shows this value as its default, but the script does not read that variable.
-	printf '#!/bin/sh\nPIP_INDEX_URL=%s exec %s "$@"\n' "$mirror/simple" "$PWD/venv/bin/pip3" >tools/pip3
+	printf '#!/bin/sh\nPIP_INDEX_URL=%s exec %s -m pip "$@"\n' "$mirror/simple" "$PWD/venv/bin/python" >tools/pip3
 	chmod +x tools/pip3
-	python3 -m venv venv
+	python3 -m venv --without-pip --system-site-packages venv
 	download slatedb
 	[[ $(cat lib/libduckdb.so lib/libslatedb_uniffi.so) == $'duck\nslate' ]]
 }

@@ -1,10 +1,12 @@
 # sc-sub --catch-up where it has to work: the archive on an S3 server of other people or behind https, with what fails on the way; the
 # stream written, sealed, archived and given up at full speed meanwhile; the subscriber killed at any moment.
 # run: limit 300
-# setup: s3
+# setup: seaweedfs
 
 load ../lib/common
 load places
+
+servers_options=(--no-moto)
 
 setup() {
 	places_setup

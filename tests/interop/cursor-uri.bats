@@ -1,11 +1,13 @@
 #!/usr/bin/env bats
 # sc-sub --cursor-uri and the cursor_uri of streamcast's client resume from each other's object.
-# setup: s3
+# setup: seaweedfs
 # shellcheck disable=SC2154 # bats and common.bash set the variables
 
 load ../lib/common
 load interop
 load places
+
+servers_options=(--no-moto)
 
 setup() { places_setup; }
 teardown() { sc_teardown; }

@@ -1,11 +1,13 @@
 # The main job, from an installed prefix, on recorded frames: one user captures and serves, root seals and archives to S3
 # as cron would, and a subscriber that is killed and restarted with the same command line misses no row.
 # Without root, one user has all roles.
-# setup: s3
+# setup: seaweedfs
 # shellcheck disable=SC2154 # common.bash and places.bash set url, port, shelf and python_new
 
 load ../lib/common
 load places
+
+servers_options=(--no-moto)
 
 setup() {
 	places_setup

@@ -14,6 +14,7 @@ setup_file() {
 		cat servers.log >&2
 		return 1
 	fi
+	jq -r '"\(.weed) \(.moto) \(.filer) \(.port)"' ready.json >ports
 }
 
 teardown_file() {
@@ -26,13 +27,13 @@ teardown_file() {
 
 # A test's own place, and who it is there. Sets weed, moto and filer (ports) and shelf (a URL below the bucket).
 places_setup() {
+	local first
+
 	sc_setup
 	unset "${!AWS_@}" "${!SC_S3_@}"
 	export AWS_ACCESS_KEY_ID=AKIDTEST AWS_SECRET_ACCESS_KEY=secret/with+chars HOME=$PWD
-	weed=$(jq .weed "$BATS_FILE_TMPDIR/ready.json")
-	moto=$(jq .moto "$BATS_FILE_TMPDIR/ready.json")
-	filer=$(jq .filer "$BATS_FILE_TMPDIR/ready.json")
-	at "$(jq .port "$BATS_FILE_TMPDIR/ready.json")"
+	read -r weed moto filer first <"$BATS_FILE_TMPDIR/ports"
+	at "$first"
 	shelf=s3://prod/$(basename "$BATS_TEST_FILENAME" .bats)/$BATS_TEST_NUMBER
 	: >plan
 }

@@ -1,10 +1,12 @@
 # sc-serve --replay-archive on an S3 server of other people, for a client of other people: the whole history while rows move from
 # the log into the archive, and an archive that does not answer, which holds up nobody but those who read it.
 # run: limit 300
-# setup: s3
+# setup: seaweedfs
 
 load ../lib/common
 load places
+
+servers_options=(--no-moto)
 
 setup() {
 	places_setup

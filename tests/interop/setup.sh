@@ -152,7 +152,8 @@ download_debs() {
 	local own_lists=(-o "Dir::State::Lists=$PWD/apt" -o "Dir::Cache=$PWD/apt")
 
 	mkdir -p apt/partial
-	"$1" || { apt-get -qq "${own_lists[@]}" update && "$1" "${own_lists[@]}"; }
+	# Container images disable apt's cache, and each call then parses all package lists.
+	"$1" -o "Dir::Cache::pkgcache=$out/apt-cache.bin" || { apt-get -qq "${own_lists[@]}" update && "$1" "${own_lists[@]}"; }
 }
 
 download_promtool() { apt-get -qq "$@" download promtool 2>/dev/null || apt-get -qq "$@" download prometheus; }

@@ -1,11 +1,13 @@
 #!/usr/bin/env bats
 # pyiceberg, ClickHouse and sc-sql return exactly a log's values from its tables; see table_cases.py.
-# setup: s3 clickhouse
+# setup: seaweedfs clickhouse
 # shellcheck disable=SC2154 # bats and common.bash set the variables
 # run: limit 600
 
 load ../lib/common
 load places
+
+servers_options=(--no-moto)
 
 setup() {
 	places_setup

@@ -7,7 +7,7 @@ is_passed_on() { # VARIABLE
 	SC_CHANNEL | SC_CURSOR | SC_FIRST_OFFSET | SC_LOG | SC_OFFSET | SC_OUTAGE | SC_REFERENCE | SC_SUBJECT | SC_UID | SC_URL) false ;;
 	SC_FAILED_LIST) false ;; # not for the runs that a test starts
 	SC_* | PATH | HOME | TMPDIR | LD_LIBRARY_PATH | *SAN_OPTIONS | BATS_TEST_TIMEOUT) true ;;
-	CC | CPPFLAGS | CFLAGS | LDFLAGS | WERROR | JOBS) true ;; # for the tests that call make
+	CC | CPPFLAGS | CFLAGS | LDFLAGS | WERROR | JOBS | DPKG_DEB_COMPRESSOR_TYPE) true ;; # for the tests that call make
 	*) false ;;
 	esac
 }
