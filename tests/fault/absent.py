@@ -18,6 +18,7 @@ from pathlib import Path
 from lab import Done, Lab, check, good, run
 
 DEPTH = int(os.environ.get("SC_ABSENT_DEPTH", "4"))
+VARIANT_DEPTH = int(os.environ.get("SC_ABSENT_VARIANT_DEPTH", DEPTH))  # for the trimmed log and the sparse mirror
 SEAL = ("sc-seal", "t", "--archive", "A", "--ship")
 lab = Lab()
 Rows = list[bytes]
@@ -60,7 +61,8 @@ def read_all(rows: Rows) -> dict[str, tuple[Done, Rows]]:
 
 
 class Enumeration:
-    def __init__(self, directory: str, sparse: bool = False) -> None:
+    def __init__(self, directory: str, depth: int, sparse: bool = False) -> None:
+        self.depth = depth
         self.sparse = sparse
         self.wrong = 0
         self.sequences = 0
@@ -130,7 +132,7 @@ class Enumeration:
         for victim in objects:
             load(snapshot)
             self.judge_deleted(path, rows, victim)
-        if len(path) == DEPTH:
+        if len(path) == self.depth:
             return
         for operation in "SFKTRB":
             has_no_segment = operation == "K" and "F" not in path
@@ -157,12 +159,12 @@ class Enumeration:
 
 @lab.test
 def a_new_log(directory: str) -> None:
-    Enumeration(directory).run()
+    Enumeration(directory, DEPTH).run()
 
 
 @lab.test
 def a_trimmed_log(directory: str) -> None:
-    enumeration = Enumeration(directory)
+    enumeration = Enumeration(directory, VARIANT_DEPTH)
     enumeration.append(-2)
     good("sc-seal", "t", "--force")
     enumeration.apply("T", [])
@@ -171,7 +173,7 @@ def a_trimmed_log(directory: str) -> None:
 
 @lab.test
 def a_sparse_mirror(directory: str) -> None:
-    Enumeration(directory, sparse=True).run()
+    Enumeration(directory, VARIANT_DEPTH, sparse=True).run()
 
 
 lab.main("/dev/shm" if os.access("/dev/shm", os.W_OK) else None)

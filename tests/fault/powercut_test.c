@@ -173,13 +173,13 @@ TEST(commits_after_an_interval)
 	cut("interval", 0, false);
 }
 
-TEST(new_journals)
+static void cut_new_journals(const char *name, int appenders)
 {
 	struct run a;
 
-	record_start("rotation");
+	record_start(name);
 	create("4k");
-	for (int i = 0; i < 3; i++) {
+	for (int i = 0; i < appenders; i++) {
 		start_append(&a, NULL);
 		for (size_t k = 0; k < 6; k++) {
 			commit(&a, 1, 1, 100 + 600 * k);
@@ -187,7 +187,17 @@ TEST(new_journals)
 		}
 		CHECK_INT(run_end(&a), 0);
 	}
-	cut("rotation", 0, false);
+	cut(name, 0, false);
+}
+
+TEST(new_journals_of_one_appender)
+{
+	cut_new_journals("rotation", 1);
+}
+
+TEST(new_journals_of_three_appenders)
+{
+	cut_new_journals("rotations", 3);
 }
 
 TEST(two_appenders_in_turn)
