@@ -18,7 +18,6 @@ from pathlib import Path
 from lab import Done, Lab, check, good, run
 
 DEPTH = int(os.environ.get("SC_ABSENT_DEPTH", "4"))
-VARIANT_DEPTH = int(os.environ.get("SC_ABSENT_VARIANT_DEPTH", DEPTH))  # for the trimmed log and the sparse mirror
 SEAL = ("sc-seal", "t", "--archive", "A", "--ship")
 lab = Lab()
 Rows = list[bytes]
@@ -61,8 +60,7 @@ def read_all(rows: Rows) -> dict[str, tuple[Done, Rows]]:
 
 
 class Enumeration:
-    def __init__(self, directory: str, depth: int, sparse: bool = False) -> None:
-        self.depth = depth
+    def __init__(self, directory: str, sparse: bool = False) -> None:
         self.sparse = sparse
         self.wrong = 0
         self.sequences = 0
@@ -132,7 +130,7 @@ class Enumeration:
         for victim in objects:
             load(snapshot)
             self.judge_deleted(path, rows, victim)
-        if len(path) == self.depth:
+        if len(path) == DEPTH:
             return
         for operation in "SFKTRB":
             has_no_segment = operation == "K" and "F" not in path
@@ -159,12 +157,12 @@ class Enumeration:
 
 @lab.test
 def a_new_log(directory: str) -> None:
-    Enumeration(directory, DEPTH).run()
+    Enumeration(directory).run()
 
 
 @lab.test
 def a_trimmed_log(directory: str) -> None:
-    enumeration = Enumeration(directory, VARIANT_DEPTH)
+    enumeration = Enumeration(directory)
     enumeration.append(-2)
     good("sc-seal", "t", "--force")
     enumeration.apply("T", [])
@@ -173,7 +171,7 @@ def a_trimmed_log(directory: str) -> None:
 
 @lab.test
 def a_sparse_mirror(directory: str) -> None:
-    Enumeration(directory, VARIANT_DEPTH, sparse=True).run()
+    Enumeration(directory, sparse=True).run()
 
 
 lab.main("/dev/shm" if os.access("/dev/shm", os.W_OK) else None)

@@ -300,7 +300,7 @@ def run_case(named):
 
 
 def main():
-    first, _, last = os.environ.get("SC_CONSUMER_SEEDS", "1").partition("-")
+    first, _, last = os.environ.get("SC_CONSUMER_SEEDS", "1-2").partition("-")
     cases = [(name_of(seed, case), case) for seed in range(int(first), int(last or first) + 1) for case in draw_cases(seed)]
     wanted = [(name, case) for name, case in cases if all(word in name for word in sys.argv[1:])]
     os.umask(0o022)  # logrotate refuses files that others can write
