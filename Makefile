@@ -140,7 +140,7 @@ endef
 # A program is NAME.c, the files of NAME/, or both.
 define program_rule
 $(1): $(call objects_of,$(wildcard $(2).c $(2)/*.c)) $(LIBRARY)
-	$$(link)
+	$$(call link,-Xlinker --gc-sections)
 endef
 $(foreach p,$(PROGRAMS),$(eval $(call program_rule,$(OUT)/bin/$(p),bin/$(p))))
 $(foreach b,$(BENCH),$(eval $(call program_rule,$(b),tests/bench/$(notdir $(b)))))
