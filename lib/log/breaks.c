@@ -17,14 +17,15 @@ struct sink {
 	void *arg;
 };
 
-/* Whether a file that records ROWS and PREV before it may come after the block with HASH. */
-static bool follows(const struct sc_log *log, uint64_t rows, const struct sc_hash *prev,
-		    const struct sc_hash *hash)
+bool sc_breaks_follows(const struct sc_log *log, uint64_t rows, const struct sc_hash *prev,
+		       const struct sc_hash *hash)
 {
 	return sc_hash_same(prev, hash) || sc_blocks_chain_restarts(log, rows, prev);
 }
 
-bool sc_breaks_after_block(const struct sc_log *log, uint64_t journal, const struct sc_hash *hash)
+/* Whether JOURNAL is intact at its start, and does not continue the block with HASH. */
+static bool breaks_after_block(const struct sc_log *log, uint64_t journal,
+			       const struct sc_hash *hash)
 {
 	struct sc_walk walk;
 	struct sc_block block;
@@ -33,21 +34,24 @@ bool sc_breaks_after_block(const struct sc_log *log, uint64_t journal, const str
 	const int rc = sc_walk_anchor(&walk, log, journal, &block, &anchor, &exts, NULL);
 
 	sc_walk_close(&walk);
-	return rc == 1 && !follows(log, anchor.rows, &block.prev, hash);
+	return rc == 1 && !sc_breaks_follows(log, anchor.rows, &block.prev, hash);
 }
 
-bool sc_breaks_after_segment(struct sc_log *log, uint64_t journal, uint64_t rows)
+/* The same for the segment that directly precedes JOURNAL. */
+static bool breaks_after_segment(struct sc_log *log, uint64_t journal)
 {
 	struct sc_tier *tier = NULL;
 	struct sc_sealed segment;
+	struct sc_place start;
 	struct sc_err ignored;
 	bool breaks;
 
 	if (sc_find_before(log, journal, &segment, &ignored) != 1 || segment.next != journal ||
-	    segment.rows_before + segment.rows != rows ||
+	    sc_find_anchor(log, journal, &start, NULL, &ignored) < 0 ||
+	    segment.rows_before + segment.rows != start.rows ||
 	    sc_tier_open(log, segment.first, segment.last, &tier, &ignored) < 0)
 		return false;
-	breaks = sc_breaks_after_block(log, journal, &sc_segment_info(tier->segment)->tie.after);
+	breaks = breaks_after_block(log, journal, &sc_segment_info(tier->segment)->tie.after);
 	sc_tier_close(tier);
 	return breaks;
 }
@@ -85,7 +89,7 @@ static int find_breaks(const struct sc_log *log, const struct sc_place *start,
 	/* The count is too low after damage, and the offset before a gap. */
 	reaches_end = has_previous && (rows == end.rows || previous.last + 1 == end.offset);
 	if (reaches_end && bounds->following && bounds->joined &&
-	    sc_breaks_after_block(log, bounds->following, &previous.hash))
+	    breaks_after_block(log, bounds->following, &previous.hash))
 		return sink->found(sink->arg, end);
 	return 0;
 }
@@ -133,19 +137,40 @@ static void describe(const struct sc_log *log, const char *tried, uint64_t offse
 	sc_err_cause(err, SC_CAUSE_DIVERGED);
 }
 
-int sc_breaks_check_segment(struct sc_log *log, const struct sc_tier *tier,
-			    const struct sc_hash *hash, struct sc_err *err)
+/* Whether the file that directly follows the segment with INFO does not continue it. */
+static bool breaks_at_end(struct sc_log *log, const struct sc_segment_info *info)
+{
+	const uint64_t rows = info->tie.rows_before + info->rows;
+	struct sc_tier *tier = NULL;
+	struct sc_spot next;
+	struct sc_err ignored;
+	bool breaks;
+
+	if (sc_find_spot(log, info->tie.next, &next, &ignored) != 1)
+		return false;
+	if (!next.sealed)
+		return breaks_after_segment(log, next.place.journal);
+	if (next.segment.rows_before != rows ||
+	    sc_tier_open(log, next.segment.first, next.segment.last, &tier, &ignored) < 0)
+		return false;
+	breaks = !sc_breaks_follows(log, rows, &sc_segment_info(tier->segment)->tie.before,
+				    &info->tie.after);
+	sc_tier_close(tier);
+	return breaks;
+}
+
+int sc_breaks_check_segment(struct sc_log *log, const struct sc_tier *tier, struct sc_err *err)
 {
 	const struct sc_segment_info *info = sc_segment_info(tier->segment);
-	const uint64_t rows = info->tie.rows_before;
+	const uint64_t rows = info->tie.rows_before + info->rows;
 	int rc;
 
-	if (follows(log, rows, &info->tie.before, hash))
+	if (!breaks_at_end(log, info))
 		return 0;
 	rc = sc_settings_check(log, err);
 	if (rc < 0 || sc_hole_accepted(log, rows, rows))
 		return rc;
-	describe(log, "cannot compact", info->first, "this segment or the one before it", err);
+	describe(log, "cannot compact", info->tie.next, "this segment or the next file", err);
 	sc_err_on(err, "segment", tier->path);
 	return SC_E_DATA;
 }
@@ -189,7 +214,7 @@ static int check_journal(struct check *c, uint64_t name)
 
 	if (rc == 0)
 		rc = sc_find_bounds(c->log, &c->state, name, &c->bounds, c->err);
-	if (rc == 0 && sc_breaks_after_segment(c->log, name, c->start.rows))
+	if (rc == 0 && breaks_after_segment(c->log, name))
 		rc = refuse(c, (struct chain_break){ c->start.rows, name },
 			    "this journal or the segment before it");
 	return rc < 0 ? rc : find_breaks(c->log, &c->start, &c->bounds, &sink, c->err);
@@ -206,4 +231,12 @@ int sc_breaks_check(struct sc_log *log, uint64_t first, uint64_t next, struct sc
 	for (uint64_t name = first; rc == 0 && name && name < next; name = c.bounds.following)
 		rc = check_journal(&c, name);
 	return rc;
+}
+
+int sc_breaks_check_ends(struct sc_log *log, uint64_t journal, uint64_t next,
+			 const struct sc_hash *hash, struct sc_err *err)
+{
+	if (breaks_after_segment(log, journal) || breaks_after_block(log, next, hash))
+		return sc_breaks_check(log, journal, next, err);
+	return 0;
 }

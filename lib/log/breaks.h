@@ -13,10 +13,8 @@
 
 #include "log/log_internal.h"
 
-/* Whether JOURNAL is intact at its start, and does not continue the block with HASH. */
-bool sc_breaks_after_block(const struct sc_log *log, uint64_t journal, const struct sc_hash *hash);
-/* The same for the segment that directly precedes JOURNAL, which has ROWS rows before it. */
-bool sc_breaks_after_segment(struct sc_log *log, uint64_t journal, uint64_t rows);
+/* Whether a file that records ROWS and PREV before it may come after the block with HASH. */
+bool sc_breaks_follows(const struct sc_log *log, uint64_t rows, const struct sc_hash *prev, const struct sc_hash *hash);
 /* Adds the accepted breaks inside the journal at START and at its end to HOLES. Reindex accepts all. */
 int sc_breaks_list_accepted(struct sc_log *log, const struct sc_place *start, const struct sc_bounds *bounds,
 			    struct sc_pair_list *holes, struct sc_err *err);
@@ -25,8 +23,10 @@ int sc_breaks_list_accepted(struct sc_log *log, const struct sc_place *start, co
  * either end, that reindex has not accepted.
  */
 int sc_breaks_check(struct sc_log *log, uint64_t first, uint64_t next, struct sc_err *err);
-/* The same, without offsets, for a break between TIER and the segment that ends with HASH. */
-int sc_breaks_check_segment(struct sc_log *log, const struct sc_tier *tier, const struct sc_hash *hash,
-			    struct sc_err *err);
+/* The same for a JOURNAL whose blocks chain up to HASH. It is read again only if an end does not fit. */
+int sc_breaks_check_ends(struct sc_log *log, uint64_t journal, uint64_t next, const struct sc_hash *hash,
+			 struct sc_err *err);
+/* The same, without offsets, for a break between TIER and the next file. */
+int sc_breaks_check_segment(struct sc_log *log, const struct sc_tier *tier, struct sc_err *err);
 
 #endif

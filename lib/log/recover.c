@@ -87,9 +87,7 @@ static int check_join(struct scan *s, uint64_t rows, const struct sc_hash *prev,
 
 	if (rows > before->rows || !before->segments)
 		return note_hole(s, before->rows, rows);
-	if (!prev || (rows == before->rows && sc_hash_same(prev, &before->hash)))
-		return 0;
-	if (rows == before->rows && sc_blocks_chain_restarts(s->log, rows, prev))
+	if (!prev || (rows == before->rows && sc_breaks_follows(s->log, rows, prev, &before->hash)))
 		return 0;
 	/* No row is missing, so one of the two files is from another copy of the log. */
 	if (sc_log_forgives(s->log) || sc_hole_accepted(s->log, before->rows, rows))

@@ -13,6 +13,7 @@
 #include "base/file.h"
 #include "base/jsonw.h"
 #include "cli/meter.h"
+#include "log/breaks.h"
 #include "log/log_internal.h"
 
 #define CHUNK (1u << 20)
@@ -102,11 +103,10 @@ static int check_lines(struct verify *v, const struct sc_block *block, const cha
 	return 0;
 }
 
-/* PREV is the hash before the next file. */
-static bool file_follows(const struct verify *v, const struct sc_hash *prev)
+/* Whether the file with ROWS rows before it is the first, or follows an accepted break. */
+static bool begins_chain(const struct verify *v, uint64_t rows)
 {
-	return sc_hash_same(prev, &v->chain.hash) ||
-	       sc_blocks_chain_restarts(v->log, v->chain.rows, prev);
+	return !v->chain.begun || (rows == v->chain.rows && sc_hole_accepted(v->log, rows, rows));
 }
 
 static int check_anchor(struct verify *v, const struct sc_block *block, const char *data)
@@ -119,7 +119,7 @@ static int check_anchor(struct verify *v, const struct sc_block *block, const ch
 		return damaged(v, "there is no anchor");
 	if (!sc_span_is(ext.anchor.stream_id, v->log->settings.stream_id))
 		return damaged(v, "the stream id differs");
-	if (!v->chain.begun) {
+	if (begins_chain(v, ext.anchor.rows)) {
 		v->chain = (struct sc_proof_state){
 			.begun = true,
 			.hash = block->hash,
@@ -133,7 +133,8 @@ static int check_anchor(struct verify *v, const struct sc_block *block, const ch
 	}
 	if (ext.anchor.rows != v->chain.rows || ext.anchor.bytes != v->chain.bytes)
 		return damaged(v, "the counters do not match the previous journal");
-	if (!file_follows(v, &block->prev) || block->first < v->chain.next)
+	if (!sc_breaks_follows(v->log, v->chain.rows, &block->prev, &v->chain.hash) ||
+	    block->first < v->chain.next)
 		return damaged(v, "the chain is broken");
 	v->chain.hash = block->hash;
 	v->chain.commit = block->commit;
@@ -204,13 +205,14 @@ static int check_tie(struct verify *v, const struct sc_tier *tier)
 	const struct sc_segment_info *info = sc_segment_info(tier->segment);
 	const struct sc_segment_tie *tie = &info->tie;
 
-	if (!v->chain.begun)
+	if (begins_chain(v, tie->rows_before))
 		return 0;
 	/* The bytes before it are an estimate if it was repaired after its rows had been given up. */
 	if (tie->rows_before > v->chain.rows)
 		return segment_damaged(v, tier, "its counters do not match the preceding data");
 	/* or it was made of files that were read before it was, and of more */
-	if (tie->rows_before == v->chain.rows && !file_follows(v, &tie->before))
+	if (tie->rows_before == v->chain.rows &&
+	    !sc_breaks_follows(v->log, v->chain.rows, &tie->before, &v->chain.hash))
 		return segment_damaged(v, tier, "the chain is broken before it");
 	return 0;
 }

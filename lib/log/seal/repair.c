@@ -44,7 +44,8 @@ static int verify_segment(struct sc_log *log, const struct sc_sealed *segment, s
 }
 
 /* Every block of journal NAME up to END, and their chain. */
-static int verify_blocks(struct sc_log *log, uint64_t name, uint64_t end, struct sc_err *err)
+static int verify_blocks(struct sc_log *log, uint64_t name, uint64_t end, struct sc_hash *ret_last,
+			 struct sc_err *err)
 {
 	struct sc_walk walk;
 	struct sc_block block, previous = { .last = name - 1 };
@@ -61,6 +62,8 @@ static int verify_blocks(struct sc_log *log, uint64_t name, uint64_t end, struct
 		at = walk.pos;
 	}
 	sc_walk_close(&walk);
+	if (rc == 0)
+		*ret_last = previous.hash;
 	return rc == SC_E_DATA ? sc_walk_damage(log, name, at, previous.last, err) : rc;
 }
 
@@ -71,6 +74,7 @@ static int verify_journal(struct sc_log *log, const struct sc_state *state, uint
 	const uint64_t offset = MAX(name, MAX(state->sealed_next, state->floor));
 	struct sc_err why = { .first = 0 };
 	struct sc_bounds bounds;
+	struct sc_hash last = { { 0 } };
 	int rc = sc_find_bounds(log, state, name, &bounds, err);
 
 	if (rc < 0)
@@ -80,15 +84,18 @@ static int verify_journal(struct sc_log *log, const struct sc_state *state, uint
 					.end = bounds.next };
 	t->journal = name;
 	t->bytes = bounds.end;
-	rc = sc_breaks_check(log, name, bounds.next.offset, err);
-	if (rc < 0)
-		return rc;
-	rc = verify_blocks(log, name, bounds.end, err);
+	rc = verify_blocks(log, name, bounds.end, &last, err);
+	if (rc == 0)
+		rc = sc_breaks_check_ends(log, name, bounds.next.offset, &last, err);
+	else if (rc == SC_E_DATA &&
+		 sc_breaks_check(log, name, bounds.next.offset, &why) == SC_E_DATA)
+		goto refuse;
 	if (rc != SC_E_DATA && (rc < 0 || bounds.joined))
 		return rc;
 	if (sc_hole_read(log, offset, bounds.next.offset, &why) != SC_E_DATA || !why.first ||
 	    why.first >= bounds.next.offset)
 		return rc;
+refuse:
 	if (err)
 		*err = why;
 	return SC_E_DATA;

@@ -80,6 +80,8 @@ static int write_segment(struct sc_seal *seal, const struct sc_seal_options *o,
 		sc_tier_close(tier);
 		tier = NULL;
 		rc = sc_tier_open(seal->log, items[i].first, items[i].last, &tier, err);
+		if (rc == 0)
+			rc = sc_breaks_check_segment(seal->log, tier, err);
 		if (rc < 0)
 			break;
 		info = sc_segment_info(tier->segment);
@@ -89,7 +91,6 @@ static int write_segment(struct sc_seal *seal, const struct sc_seal_options *o,
 		file.total = bytes_of(items, count);
 		tie = info->tie; /* its checkpoint is borrowed: the last one stays open */
 		if (i > 0) {
-			rc = sc_breaks_check_segment(seal->log, tier, &first.after, err);
 			tie.before = first.before;
 			tie.rows_before = first.rows_before;
 			tie.bytes_before = first.bytes_before;
@@ -197,9 +198,10 @@ int sc_seal_compact(struct sc_seal *seal, const struct sc_seal_options *o, struc
 		rc = compact(seal, o, items + from, many, &failed, err);
 		if (rc == SC_E_DATA && !damage.code)
 			damage = err ? *err : (struct sc_err){ .code = rc };
-		/* The file before a break must stay replaceable too. */
-		if (rc == SC_E_DATA && failed && sc_err_has_cause(err, SC_CAUSE_DIVERGED))
-			items[from + failed - 1].bytes = target;
+		/* The file after a break must stay replaceable too. */
+		if (rc == SC_E_DATA && from + failed + 1 < count &&
+		    sc_err_has_cause(err, SC_CAUSE_DIVERGED))
+			items[from + failed + 1].bytes = target;
 		if (rc == SC_E_DATA || rc == SC_E_NOLOG) {
 			items[from + failed].bytes = target; /* no window includes it any more */
 			rc = sc_log_gone(seal->log, err);

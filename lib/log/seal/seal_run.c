@@ -214,16 +214,6 @@ static int add_journal(struct sc_seal_file *file, const struct journal *j,
 	return rc < 0 ? rc : 0;
 }
 
-/* J ends with HASH. It stays a journal if it does not fit a neighbour, so that it can be replaced. */
-static int check_ends(struct sc_log *log, const struct journal *j, const struct sc_hash *hash,
-		      struct sc_err *err)
-{
-	if (sc_breaks_after_segment(log, j->name, j->rows_before) ||
-	    sc_breaks_after_block(log, j->next, hash))
-		return sc_breaks_check(log, j->name, j->next, err);
-	return 0;
-}
-
 /* Sources and producers as they stood: what stands behind the next journal's anchor. */
 static int take_checkpoint(struct sc_log *log, uint64_t next, struct sc_bytes *out,
 			   struct sc_err *err)
@@ -315,7 +305,8 @@ static int write_segment(struct sc_seal *seal, const struct sc_seal_options *o,
 	for (size_t i = 0; rc == 0 && i < count && !file.stopped; i++) {
 		rc = add_journal(&file, &items[i], &tie, i == 0, err);
 		if (rc == 0 && !file.stopped)
-			rc = check_ends(seal->log, &items[i], &tie.after, err);
+			rc = sc_breaks_check_ends(seal->log, items[i].name, items[i].next,
+						  &tie.after, err);
 		if (rc == SC_E_DATA) {
 			*ret_damaged = items[i].name;
 			file.stopped = true;

@@ -178,8 +178,39 @@ TEST(a_break_is_compacted_only_once_accepted)
 	CHECK_INT(verify_log(), SC_E_DATA);
 	CHECK_INT(state_now().segments, 3);
 	CHECK_INT(sc_log_reindex(log_path, &err), 1);
+	CHECK_OK(verify_log(), &err);
 	CHECK_OK(seal_with(subject, &compacting), &err);
 	CHECK_INT(state_now().segments, 1);
+	end();
+}
+
+TEST(the_last_segment_before_a_break_stays_replaceable)
+{
+	begin();
+	forge_index(file_of(401), "\"after\":{\"hash\":");
+	CHECK_INT(seal_with(subject, &(struct sc_seal_options){ .every = true }), SC_E_DATA);
+	CHECK_INT(state_now().segments, 2);
+	CHECK_INT(sc_log_reindex(log_path, &err), 1);
+	CHECK_OK(verify_log(), &err);
+	end();
+}
+
+TEST(a_damaged_hash_is_no_break)
+{
+	struct sc_bytes file;
+	struct sc_block anchor;
+	char *hash;
+
+	begin();
+	forge_find(file_of(601), "[601,", &file);
+	CHECK(sc_block_parse(file.data, &anchor));
+	hash = memmem(file.data + sc_block_size(&anchor), SC_BLOCK_HEAD, anchor.hash.bytes,
+		      SC_HASH_LEN);
+	CHECK(hash);
+	*hash ^= 1;
+	forge_save(file_of(601), &file);
+	CHECK_INT(verify_file(601), SC_E_DATA);
+	CHECK(err.cause != SC_CAUSE_DIVERGED);
 	end();
 }
 
