@@ -87,15 +87,11 @@ static int verify_journal(struct sc_log *log, const struct sc_state *state, uint
 	rc = verify_blocks(log, name, bounds.end, &last, err);
 	if (rc == 0)
 		rc = sc_breaks_check_ends(log, name, bounds.next.offset, &last, err);
-	else if (rc == SC_E_DATA &&
-		 sc_breaks_check(log, name, bounds.next.offset, &why) == SC_E_DATA)
-		goto refuse;
 	if (rc != SC_E_DATA && (rc < 0 || bounds.joined))
 		return rc;
 	if (sc_hole_read(log, offset, bounds.next.offset, &why) != SC_E_DATA || !why.first ||
 	    why.first >= bounds.next.offset)
 		return rc;
-refuse:
 	if (err)
 		*err = why;
 	return SC_E_DATA;
