@@ -2,7 +2,7 @@
 """Checks that the tests of .ci/run notice the loss of each guard in guards.txt.
 
 It builds one copy of the sources, in which each guard has a switch. Run `make all duckdb slatedb` first.
-A guard is noticed if a case passes with it, and fails without it alone.
+A guard is noticed if a case passes with it, and twice fails without it alone.
 """
 
 import argparse
@@ -151,7 +151,8 @@ class Copy:
                 # A guard that only has side effects does not count as used.
                 found = self.bisect(case, [guard for guard in rest if guard in used])
                 noticed |= dict.fromkeys(found or self.bisect(case, [guard for guard in rest if guard not in used]), case)
-        return noticed
+        # A single failure may be a time-out on a busy machine.
+        return {guard: case for guard, case in noticed.items() if self.run(case, [guard])[0]}
 
     def bisect(self, case, guards):
         found = []
