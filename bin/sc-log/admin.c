@@ -3,6 +3,7 @@
 
 #include "archive/compare/holdings.h"
 #include "archive/owner/owner.h"
+#include "log/meta.h"
 #include "log/reader.h"
 #include "log/seal/damage.h"
 #include "sc-log.h"
@@ -163,6 +164,17 @@ int run_source(const void *given, char *const *operands, struct sc_err *err)
 	return rc < 0 ? rc : 0;
 }
 
+/* Whether all that LOG has accepted are breaks in its hash chain, which are empty holes. */
+static bool has_only_breaks(const struct sc_log *log)
+{
+	const struct sc_pair_list *holes = &sc_settings_of(log)->holes;
+
+	for (size_t i = 0; i < holes->count; i++)
+		if (holes->items[i][0] != holes->items[i][1])
+			return false;
+	return holes->count > 0;
+}
+
 int run_reindex(const void *given, char *const *operands, struct sc_err *err)
 {
 	struct sc_log *log = NULL;
@@ -172,12 +184,17 @@ int run_reindex(const void *given, char *const *operands, struct sc_err *err)
 	rc = sc_log_reindex(operands[0], err);
 	if (rc == 1 && sc_log_open(operands[0], SC_LOG_READ, &log, NULL) == 0)
 		sc_damage_hint_unsealed(log);
-	sc_log_close(log);
-	if (rc == 1)
+	if (log && has_only_breaks(log))
+		sc_say(SC_WARNING,
+		       "log '%s': accepted a break in the hash chain; the rows on one side of it "
+		       "may be from another copy of the log",
+		       operands[0]);
+	else if (rc == 1)
 		sc_say(SC_WARNING,
 		       "log '%s': rows are missing because files are absent or damaged; the log "
 		       "continues without them; run sc-log verify for details, or restore the "
 		       "files and reindex again",
 		       operands[0]);
+	sc_log_close(log);
 	return rc;
 }

@@ -357,6 +357,7 @@ mix() {
 @test "reindex accepts rows from a diverged copy" {
 	mix
 	run -1 follow 'sc-log reindex'
+	[[ $output == *'accepted a break in the hash chain'* ]]
 	sc-seal t -A A --force
 	sc-log verify t
 	sc-log check t
