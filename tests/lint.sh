@@ -117,6 +117,7 @@ if [[ ${1-} != format ]]; then
 		printf '%s\0' "${scripts[@]}" | xargs -0 -n 20 -P "$(nproc)" shellcheck -S warning -x || fail 'shellcheck is not content'
 	fi
 	tests/lint-new.sh || fail 'new files have clang-tidy, ruff or mypy findings'
+	python3 -B tests/model/mutate.py --list >/dev/null || fail 'tests/model/guards.txt does not match the sources'
 	compilers
 fi
 after=$(git status --porcelain --untracked-files=all)
