@@ -26,7 +26,7 @@ static void read_losses(struct sc_history *history, struct sc_losses *losses)
 		(void)sc_archive_losses_get(archive, losses, &ignored);
 }
 
-/* Rows that were put back are verified like any others. */
+/* Rows that were put back are verified like any others. In a restore's gap, lost ones give no error. */
 static int prove_or_skip(struct verification *v, struct sc_offsets rows, struct sc_err *err)
 {
 	struct sc_log_proof part = v->proof;
@@ -35,9 +35,11 @@ static int prove_or_skip(struct verification *v, struct sc_offsets rows, struct 
 
 	XXH3_copyState(v->saved, v->all);
 	rc = sc_history_prove(v->history, rows.first, rows.next, v->all, &part, err);
-	if (rc == 0)
+	if (rc == 0 && part.rows > v->proof.rows) {
 		v->proof = part;
-	if (rc == 0 || !(sc_damage_caused(err) || sc_err_has_cause(err, SC_CAUSE_GAP)))
+		return 0;
+	}
+	if (rc < 0 && !(sc_damage_caused(err) || sc_err_has_cause(err, SC_CAUSE_GAP)))
 		return rc;
 	XXH3_copyState(v->all, v->saved);
 	sc_err_clear(err);

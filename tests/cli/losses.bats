@@ -548,3 +548,21 @@ lose_middle() {
 	flip A/t/list.json
 	sc-catchup t --payload | cmp - <(seq 1001 2000)
 }
+
+@test "verify reports an accepted loss that lies in a restore's offset gap" {
+	mkdir B
+	seq 3 | sc-log append -q --create u
+	sc-seal u --force --archive B
+	seq 3 | sc-log append -q u
+	rm u/journal/*4.journal
+	run -65 sc-seal u --force --archive B
+	sc-seal u --accept-loss
+	rm -r u
+	sc-log restore u --archive B
+	seq 3 | sc-log append -q u
+	sc-seal u --force --archive B
+	run -1 sc-log verify B/u
+	[[ $output == *'the loss at offsets 4 to 6 was accepted'*' 6 rows '* ]]
+	run -1 sc-catchup u --verify
+	[[ $output == *'the loss at offsets 4 to 6 was accepted'*' 6 rows '* ]]
+}
