@@ -49,8 +49,9 @@ def inspect_archive(world: World, archive: files.ArchiveFiles) -> None:
     verify, info = (world.shell.query(f"sc-log {name} {url} --json") for name in ("verify", "info"))
     # verify proves the range that it prints. Of rows that were given up after the archive's end, only info tells.
     beyond = {row for row in view.lost - archive.unsent if row.offset > archive.tip.offset}
-    if view.lost - beyond and verify.status == 0:
-        world.fault("hidden", f"sc-log verify {url} passed without the rows {spans(view.lost - beyond)}")
+    inside = {row for row in view.lost - beyond if row.offset >= archive.floor}
+    if inside and verify.status == 0:
+        world.fault("hidden", f"sc-log verify {url} passed without the rows {spans(inside)}")
     if beyond and verify.status == 0 and '"kind":"loss"' not in "".join(info.lines):
         world.fault("hidden", f"sc-log info {url} does not list the loss of the rows {spans(beyond)}")
     if view.lost or view.excused or not archive.rows:
