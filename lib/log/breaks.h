@@ -6,7 +6,7 @@
  * Owns      nothing.
  * Errors    as log/log.h. A damaged or missing file is no error here, and no break.
  * Safety    inside lib/log only.
- * Source    man/sc-format.5, "holes".
+ * Source    man/sc-format.5.
  */
 #ifndef SC_LOG_BREAKS_H
 #define SC_LOG_BREAKS_H
