@@ -137,10 +137,10 @@ $(call say,LD,$@)
 $(Q)$(CC) $(ALL_LDFLAGS) $(1) -o $@ $(filter %.o,$^) $(LIBRARY) $(LIBS)
 endef
 
-# A program is NAME.c, the files of NAME/, or both.
+# A program is NAME.c, the files of NAME/, or both. The third argument has further flags for its link.
 define program_rule
 $(1): $(call objects_of,$(wildcard $(2).c $(2)/*.c)) $(LIBRARY)
-	$$(call link,-Xlinker --gc-sections)
+	$$(call link,$(3))
 endef
 $(foreach p,$(PROGRAMS),$(eval $(call program_rule,$(OUT)/bin/$(p),bin/$(p))))
 $(foreach b,$(BENCH),$(eval $(call program_rule,$(b),tests/bench/$(notdir $(b)))))

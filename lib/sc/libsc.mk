@@ -35,7 +35,7 @@ $(HOOKLESS): $(OUT)/obj/install/%.o: %.c lib/sc/libsc.mk $(OUT)/used/compile | $
 	$(call say,CC,$< (no test hooks))
 	$(Q)$(CC) $(ALL_CFLAGS) $(PIC) $(DEPFLAGS) -c -o $@ $<
 
-$(foreach p,$(PROGRAMS),$(eval $(call program_rule,$(OUT)/install/bin/$(p),bin/$(p))))
+$(foreach p,$(PROGRAMS),$(eval $(call program_rule,$(OUT)/install/bin/$(p),bin/$(p),-Xlinker --gc-sections)))
 $(INSTALL_PROGRAMS): $(HOOKLESS)
 
 # Each part is one object with only the code that its ROOTS reach. All its other symbols are local.
