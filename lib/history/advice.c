@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "archive/compare/holdings.h"
@@ -12,6 +13,7 @@
 #include "cli/say.h"
 #include "history/history_internal.h"
 #include "history/source.h"
+#include "log/report/losses.h"
 
 #define REMOVED "rows before offset %" PRIu64 " were removed and may match %s"
 #define UNKNOWN_ARCHIVE \
@@ -200,6 +202,41 @@ const char *sc_advice_removed_from_server(const struct sc_selection *rows, uint6
 			      : "; use --catch-up to include archived rows (with --archive if the "
 				"server advertises none)");
 	return text;
+}
+
+static void report_lost_end(struct sc_history *h, struct sc_offsets rows)
+{
+	struct sc_err warning;
+
+	sc_err_set(&warning, SC_E_PARTIAL, "reading", "after its last row, %s lost",
+		   SC_NUMBERED_ARE("offset", rows.first, rows.next - 1));
+	sc_err_on(&warning, "archive", sc_history_name(h));
+	sc_err_cause(&warning, SC_CAUSE_GAP);
+	sc_err_range(&warning, rows.first, rows.next - 1);
+	sc_say_loss(&warning);
+}
+
+bool sc_advise_lost_end(struct sc_history *h, const struct sc_range *range)
+{
+	const uint64_t from = MAX(range->from, sc_archive_state(h->archive).next_offset);
+	const uint64_t to = range->to_given ? range->to : UINT64_MAX;
+	struct sc_losses losses = { .latest_us = 0 };
+	struct sc_offsets rows = { .next = from };
+	enum sc_loss_state state;
+	struct sc_err ignored;
+	bool may_match, has_warned = false;
+
+	if (from > to)
+		return false;
+	(void)sc_archive_losses_get(h->archive, &losses, &ignored);
+	/* A row is older than the record of its loss. */
+	may_match = !range->since_given || range->since_us <= losses.latest_us;
+	while (may_match && sc_losses_next(&losses, rows.next, &rows, &state) && rows.first <= to) {
+		report_lost_end(h, rows);
+		has_warned = true;
+	}
+	sc_losses_done(&losses);
+	return has_warned;
 }
 
 /* Without any range, the reader was only asked for the rows that it has. */

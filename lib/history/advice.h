@@ -51,6 +51,9 @@ void sc_advise_removed(struct sc_history *history, const struct sc_selection *ro
 const char *sc_advice_removed_from_server(const struct sc_selection *rows, uint64_t from, bool read_archive,
 					  char text[SC_ADVICE_TEXT]);
 
+/* Warns, and returns true, if an archive alone records that rows of RANGE were lost after its last row. */
+bool sc_advise_lost_end(struct sc_history *history, const struct sc_range *range);
+
 /* Reports if ROWS has no start, and begins at FROM only because LOG's archive is not read. */
 void sc_advise_archived(struct sc_log *log, const struct sc_selection *rows, uint64_t from);
 /* The same for a server whose rows begin at FIRST. */

@@ -300,6 +300,15 @@ static void warn_of_removed(struct sc_history *h, const struct sc_selection *row
 	sc_advise_removed(h, rows, from);
 }
 
+/* A read stops at a loss that a row follows. Only the record of losses shows one after the last row. */
+static void warn_of_lost_end(struct sc_history *h, const struct sc_range *range, uint64_t end)
+{
+	const bool may_warn = h->settings && h->settings->warn && !h->warned_of_lost_end;
+
+	if (may_warn && end == sc_archive_state(h->archive).next_offset)
+		h->warned_of_lost_end = sc_advise_lost_end(h, range);
+}
+
 int sc_history_select(struct sc_history *h, const struct sc_selection *selection, bool follow,
 		      uint64_t *ret_from, uint64_t *ret_end, struct sc_err *err)
 {
@@ -317,6 +326,8 @@ int sc_history_select(struct sc_history *h, const struct sc_selection *selection
 		rc = sc_history_range(h, &range, follow, ret_from, ret_end, err);
 	if (rc == 0)
 		warn_of_removed(h, selection, *ret_from);
+	if (rc == 0 && !h->log)
+		warn_of_lost_end(h, &range, *ret_end);
 	if (rc < 0 || !h->log || range.from)
 		return rc;
 	/* Starting at the log's first row must not hide that the files before it are lost. */

@@ -549,7 +549,8 @@ lose_middle() {
 	sc-catchup t --payload | cmp - <(seq 1001 2000)
 }
 
-@test "verify reports an accepted loss that lies in a restore's offset gap" {
+# The log u has lost the offsets 4 to 6 before they reached its archive in B.
+accept_lost_end() {
 	mkdir B
 	seq 3 | sc-log append -q --create u
 	sc-seal u --force --archive B
@@ -558,6 +559,31 @@ lose_middle() {
 	run -65 sc-seal u --force --archive B
 	sc-seal u --accept-loss
 	rm -r u
+}
+
+@test "readers of an archive report a loss after its last row, if their range includes it" {
+	local lost='after its last row, offsets 4 to 6 are lost' options
+
+	accept_lost_end
+	for options in '' -q '--to 4' '--last 3' '--since 1h' --reverse '--cursor c'; do
+		# shellcheck disable=SC2086
+		run -0 --separate-stderr sc-catchup B/u $options
+		[[ ${#lines[@]} == 3 && $(grep -c "$lost" <<<"$stderr") == 1 ]]
+	done
+	run -0 --separate-stderr sc-sql B/u 'SELECT count(*) FROM log'
+	[[ $stderr == *"$lost"* ]]
+	run -0 sc-log verify B/u
+	[[ $output == *"$lost"*' 3 rows '* ]]
+	run -0 sc-catchup B/u --verify
+	[[ $output == *"$lost"*' 3 rows '* ]]
+	for options in --to=3 --until=1h --since=0s; do
+		run -0 --separate-stderr sc-catchup B/u "$options"
+		[[ $stderr != *lost* ]]
+	done
+}
+
+@test "verify reports an accepted loss that lies in a restore's offset gap" {
+	accept_lost_end
 	sc-log restore u --archive B
 	seq 3 | sc-log append -q u
 	sc-seal u --force --archive B
