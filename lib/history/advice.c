@@ -13,6 +13,7 @@
 #include "cli/say.h"
 #include "history/history_internal.h"
 #include "history/source.h"
+#include "history/survey.h"
 #include "log/report/losses.h"
 
 #define REMOVED "rows before offset %" PRIu64 " were removed and may match %s"
@@ -204,35 +205,52 @@ const char *sc_advice_removed_from_server(const struct sc_selection *rows, uint6
 	return text;
 }
 
-static void report_lost_end(struct sc_history *h, struct sc_offsets rows)
+static bool is_silent_loss(const struct sc_archive *archive, struct sc_offsets rows)
+{
+	/* A loss beside a gap is recorded together with the gap, which stays when its rows return. */
+	const bool ends_with_gap = sc_archive_skipped(archive, rows.next - 1) &&
+				   !sc_archive_skipped(archive, rows.next);
+
+	if (sc_archive_skipped(archive, rows.first))
+		return !ends_with_gap;
+	return rows.first >= sc_survey_rows_end(sc_archive_state(archive));
+}
+
+static void report_loss(struct sc_history *h, struct sc_offsets rows, enum sc_loss_state state)
 {
 	struct sc_err warning;
 
-	sc_err_set(&warning, SC_E_PARTIAL, "reading", "after its last row, %s lost",
-		   SC_NUMBERED_ARE("offset", rows.first, rows.next - 1));
+	sc_err_set(&warning, SC_E_PARTIAL, "reading", "it lacks %s, recorded as lost%s",
+		   SC_NUMBERED("row", rows.first, rows.next - 1),
+		   state == SC_LOSS_ACCEPTED ? " (accepted)" : "");
 	sc_err_on(&warning, "archive", sc_history_name(h));
 	sc_err_cause(&warning, SC_CAUSE_GAP);
 	sc_err_range(&warning, rows.first, rows.next - 1);
 	sc_say_loss(&warning);
 }
 
-bool sc_advise_lost_end(struct sc_history *h, const struct sc_range *range)
+bool sc_advise_losses(struct sc_history *h, const struct sc_range *range, uint64_t from,
+		      uint64_t end)
 {
-	const uint64_t from = MAX(range->from, sc_archive_state(h->archive).next_offset);
-	const uint64_t to = range->to_given ? range->to : UINT64_MAX;
+	const struct sc_archive_state kept = sc_archive_state(h->archive);
+	const uint64_t rows_end = sc_survey_rows_end(kept);
+	struct sc_offsets rows = { .next = MAX(range->from, MIN(from, rows_end)) };
 	struct sc_losses losses = { .latest_us = 0 };
-	struct sc_offsets rows = { .next = from };
 	enum sc_loss_state state;
 	struct sc_err ignored;
 	bool may_match, has_warned = false;
 
-	if (from > to)
-		return false;
+	if (end == kept.next_offset)
+		end = range->to_given && range->to < UINT64_MAX ? range->to + 1 : UINT64_MAX;
+	if (end <= rows_end && !sc_takeovers_of(h->archive).count)
+		return false; /* saves a request */
 	(void)sc_archive_losses_get(h->archive, &losses, &ignored);
 	/* A row is older than the record of its loss. */
 	may_match = !range->since_given || range->since_us <= losses.latest_us;
-	while (may_match && sc_losses_next(&losses, rows.next, &rows, &state) && rows.first <= to) {
-		report_lost_end(h, rows);
+	while (may_match && sc_losses_next(&losses, rows.next, &rows, &state) && rows.first < end) {
+		if (!is_silent_loss(h->archive, rows))
+			continue;
+		report_loss(h, rows, state);
 		has_warned = true;
 	}
 	sc_losses_done(&losses);

@@ -51,8 +51,11 @@ void sc_advise_removed(struct sc_history *history, const struct sc_selection *ro
 const char *sc_advice_removed_from_server(const struct sc_selection *rows, uint64_t from, bool read_archive,
 					  char text[SC_ADVICE_TEXT]);
 
-/* Warns, and returns true, if an archive alone records that rows of RANGE were lost after its last row. */
-bool sc_advise_lost_end(struct sc_history *history, const struct sc_range *range);
+/*
+ * Warns of the recorded losses that a read of an archive alone passes without an error: after its last
+ * row, and in the offset gap of a restore. RANGE was resolved to [FROM, END). True if there were any.
+ */
+bool sc_advise_losses(struct sc_history *history, const struct sc_range *range, uint64_t from, uint64_t end);
 
 /* Reports if ROWS has no start, and begins at FROM only because LOG's archive is not read. */
 void sc_advise_archived(struct sc_log *log, const struct sc_selection *rows, uint64_t from);

@@ -287,10 +287,15 @@ static bool may_match_removed(struct sc_history *h, const struct sc_selection *r
 	return removed == SC_UNCOUNTED || all - removed < (uint64_t)rows->last;
 }
 
+static bool gives_warnings(const struct sc_history *h)
+{
+	return h->settings && h->settings->warn;
+}
+
 static void warn_of_removed(struct sc_history *h, const struct sc_selection *rows, uint64_t from)
 {
 	const bool is_relative = rows->last || (rows->range.since_given && !rows->range.from);
-	const bool may_warn = h->settings && h->settings->warn && !h->warned_of_removed;
+	const bool may_warn = gives_warnings(h) && !h->warned_of_removed;
 
 	if (may_warn && sc_selection_is_from_earliest(rows))
 		h->warned_of_removed = sc_advise_unknown_archive(h, from);
@@ -298,15 +303,6 @@ static void warn_of_removed(struct sc_history *h, const struct sc_selection *row
 		return;
 	h->warned_of_removed = true;
 	sc_advise_removed(h, rows, from);
-}
-
-/* A read stops at a loss that a row follows. Only the record of losses shows one after the last row. */
-static void warn_of_lost_end(struct sc_history *h, const struct sc_range *range, uint64_t end)
-{
-	const bool may_warn = h->settings && h->settings->warn && !h->warned_of_lost_end;
-
-	if (may_warn && end == sc_archive_state(h->archive).next_offset)
-		h->warned_of_lost_end = sc_advise_lost_end(h, range);
 }
 
 int sc_history_select(struct sc_history *h, const struct sc_selection *selection, bool follow,
@@ -326,8 +322,8 @@ int sc_history_select(struct sc_history *h, const struct sc_selection *selection
 		rc = sc_history_range(h, &range, follow, ret_from, ret_end, err);
 	if (rc == 0)
 		warn_of_removed(h, selection, *ret_from);
-	if (rc == 0 && !h->log)
-		warn_of_lost_end(h, &range, *ret_end);
+	if (rc == 0 && !h->log && gives_warnings(h) && !h->warned_of_losses)
+		h->warned_of_losses = sc_advise_losses(h, &range, *ret_from, *ret_end);
 	if (rc < 0 || !h->log || range.from)
 		return rc;
 	/* Starting at the log's first row must not hide that the files before it are lost. */

@@ -26,7 +26,7 @@ static void read_losses(struct sc_history *history, struct sc_losses *losses)
 		(void)sc_archive_losses_get(archive, losses, &ignored);
 }
 
-/* Rows that were put back are verified like any others. In a restore's gap, lost ones give no error. */
+/* Rows that were put back are verified like any others. */
 static int prove_or_skip(struct verification *v, struct sc_offsets rows, struct sc_err *err)
 {
 	struct sc_log_proof part = v->proof;
@@ -35,11 +35,9 @@ static int prove_or_skip(struct verification *v, struct sc_offsets rows, struct 
 
 	XXH3_copyState(v->saved, v->all);
 	rc = sc_history_prove(v->history, rows.first, rows.next, v->all, &part, err);
-	if (rc == 0 && part.rows > v->proof.rows) {
+	if (rc == 0)
 		v->proof = part;
-		return 0;
-	}
-	if (rc < 0 && !(sc_damage_caused(err) || sc_err_has_cause(err, SC_CAUSE_GAP)))
+	if (rc == 0 || !(sc_damage_caused(err) || sc_err_has_cause(err, SC_CAUSE_GAP)))
 		return rc;
 	XXH3_copyState(v->all, v->saved);
 	sc_err_clear(err);

@@ -562,7 +562,7 @@ accept_lost_end() {
 }
 
 @test "readers of an archive report a loss after its last row, if their range includes it" {
-	local lost='after its last row, offsets 4 to 6 are lost' options
+	local lost='it lacks rows 4 to 6, recorded as lost (accepted)' options
 
 	accept_lost_end
 	for options in '' -q '--to 4' '--last 3' '--since 1h' --reverse '--cursor c'; do
@@ -582,13 +582,40 @@ accept_lost_end() {
 	done
 }
 
-@test "verify reports an accepted loss that lies in a restore's offset gap" {
+@test "they also report it in a restore's offset gap, before and after the next row" {
+	local reader
+
 	accept_lost_end
+	sc-log restore u --archive B
+	for _ in before after; do
+		for reader in sc-catchup 'sc-log verify'; do
+			# shellcheck disable=SC2086
+			run -0 $reader B/u
+			[[ $(grep -c 'lacks rows 4 to 6, recorded as lost' <<<"$output") == 1 ]]
+		done
+		seq 3 | sc-log append -q u
+		sc-seal u --force --archive B
+	done
+	run -0 sc-catchup B/u --last 3
+	[[ $output != *lost* ]]
+}
+
+@test "a restore's offset gap is no loss once the rows beside it are back" {
+	mkdir B
+	for _ in 1 2; do
+		seq 3 | sc-log append -q --create u
+		sc-seal u --force --archive B
+	done
+	rm -r u
 	sc-log restore u --archive B
 	seq 3 | sc-log append -q u
 	sc-seal u --force --archive B
-	run -1 sc-log verify B/u
-	[[ $output == *'the loss at offsets 4 to 6 was accepted'*' 6 rows '* ]]
-	run -1 sc-catchup u --verify
-	[[ $output == *'the loss at offsets 4 to 6 was accepted'*' 6 rows '* ]]
+	sc-log trim u --before 1048583
+	mv B/u/sealed/*0006.* .
+	sc-seal u --accept-loss
+	mv ./*.zst B/u/sealed
+	sc-seal u --scrub 0 --archive B
+	run -0 --separate-stderr sc-log verify B/u
+	[[ $output == *' 9 rows '* && -z $stderr ]]
+	sc-catchup u --verify
 }

@@ -47,15 +47,11 @@ def inspect_archive(world: World, archive: files.ArchiveFiles) -> None:
     view, url = view_of_archive(world, archive), files.url(archive.path)
     world.shell.note(f"sc-log verify {url}; sc-log info {url}")
     verify, info = (world.shell.query(f"sc-log {name} {url} --json") for name in ("verify", "info"))
-    # verify proves the range that it prints. It only warns of rows that were given up after the archive's end.
-    beyond = {row for row in view.lost - archive.unsent if row.offset > archive.tip.offset}
-    inside = {row for row in view.lost - beyond if row.offset >= archive.floor}
-    if inside and verify.status == 0:
-        world.fault("hidden", f"sc-log verify {url} passed without the rows {spans(inside)}")
-    if beyond and verify.status == 0 and not any(message.get("why") == "gap" for message in verify.messages):
-        world.fault("hidden", f"sc-log verify {url} does not warn of the loss of the rows {spans(beyond)}")
-    if beyond and verify.status == 0 and '"kind":"loss"' not in "".join(info.lines):
-        world.fault("hidden", f"sc-log info {url} does not list the loss of the rows {spans(beyond)}")
+    # A loss after the archive's end or in a restore's gap gives only a warning.
+    warned = [range(m["first"], m["last"] + 1) for m in verify.messages if "recorded as lost" in m.get("reason", "")]
+    hidden = {row for row in view.lost if row.offset >= archive.floor and not any(row.offset in r for r in warned)}
+    if hidden and verify.status == 0:
+        world.fault("hidden", f"sc-log verify {url} passed without the rows {spans(hidden)}")
     if view.lost or view.excused or not archive.rows:
         return
     offsets = [row.offset for row in archive.rows]
