@@ -185,6 +185,7 @@ class LogFiles(Files):
         self.reached = max([self.skipped_to, *(int(Path(name).stem) for name in self.journals)])
         self.archive = directory(record["archive"]) if record else None
         self.owner, self.epoch = record.get("owner"), record.get("epoch", 0)
+        self.expiring = record.get("expiring", 0)  # the archive's new floor, if its disk had no space for that
         end = max([self.reached, *(row.offset + 1 for row in self.rows)])
         self.is_backup = 0 < end <= record.get("backup_next", 0)  # from sc-log backup, and neither restored nor appended to
         self.is_trial = not self.epoch and max((row.offset for row in self.rows), default=0) < record.get("backup_next", 0)

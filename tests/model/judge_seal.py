@@ -273,6 +273,11 @@ class Seal(Deleting, commands=("sc-seal",)):
         if now.path != self.path or self.found.binding & FOREIGN or self.why == "archive_older":
             super().changed_archive(before, now)
         gone, intact = before.rows - now.rows, self.world.local(self.log).rows
+        if now.path == self.local.archive:
+            # An expiry counts for the run that records it, even if a later one finishes it.
+            expiring = self.world.local(self.log).expiring
+            gone |= {row for row in before.rows if row.offset < expiring}
+            gone = {row for row in gone if row.offset >= self.local.expiring}
         if now.owner != before.owner:
             gone -= intact - before.sealed  # a new owner ships its own blocks
         gone -= intact & now.broken  # shipped rows whose segment is damaged

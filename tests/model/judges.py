@@ -69,9 +69,10 @@ class Judge:
             self.deleted_locally(rows)
         if now and now.stream and now.limits.tiers != self.local.limits.tiers and not self.changes_limits:
             self.fault("limits", f"changed the recorded retention from {self.local.limits.options} to {now.limits.options}")
+        expiring_in = now.archive if now and now.expiring > self.local.expiring else None
         for before in self.archives:
             now = self.world.archive(before.path)
-            if now.fingerprint != before.fingerprint:
+            if now.fingerprint != before.fingerprint or before.path == expiring_in:
                 self.changed_archive(before, now)
                 self.check_aside_kept(before, now)
             changed = now.limits.stream and now.limits.tiers != before.limits.tiers
