@@ -215,7 +215,8 @@ class ArchiveFiles(Files):
 
     def __init__(self, path: str, known: dict) -> None:
         epoch = load(f"{path}/epoch.json")
-        super().__init__(path, known, epoch.get("floor", 1), tuple(range(*burned[1:3]) for burned in epoch.get("burned", [])))
+        self.gaps = tuple(range(*burned[1:3]) for burned in epoch.get("burned", []))  # of restores and takeovers
+        super().__init__(path, known, epoch.get("floor", 1), self.gaps)
         self.stream, self.owner, self.epoch = epoch.get("stream_id"), epoch.get("owner"), epoch.get("epoch", 0)
         settings = load(f"{path}/log.json")
         self.replicated, self.limits = "replica" in settings, Limits.of(settings)

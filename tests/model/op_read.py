@@ -49,7 +49,9 @@ def inspect_archive(world: World, archive: files.ArchiveFiles) -> None:
     verify, info = (world.shell.query(f"sc-log {name} {url} --json") for name in ("verify", "info"))
     # A loss after the archive's end or in a restore's gap gives only a warning.
     warned = [range(m["first"], m["last"] + 1) for m in verify.messages if "recorded as lost" in m.get("reason", "")]
-    hidden = {row for row in view.lost if row.offset >= archive.floor and not any(row.offset in r for r in warned)}
+    unread = {row for row in view.lost if row.offset > archive.tip.offset or any(row.offset in gap for gap in archive.gaps)}
+    told = {row for row in unread if any(row.offset in offsets for offsets in warned)}
+    hidden = {row for row in view.lost - told if row.offset >= archive.floor}
     if hidden and verify.status == 0:
         world.fault("hidden", f"sc-log verify {url} passed without the rows {spans(hidden)}")
     if view.lost or view.excused or not archive.rows:
