@@ -174,6 +174,8 @@ int sc_archive_segments(const struct sc_archive *archive, struct sc_sealed **ret
 int sc_archive_has_rows_between(struct sc_archive *archive, size_t i, struct sc_err *err);
 /* Whether a restore or take-over skipped OFFSET. A table file that ends there is invalid. */
 bool sc_archive_skipped(const struct sc_archive *archive, uint64_t offset);
+/* The first offset from OFFSET on that none skipped. */
+uint64_t sc_archive_unskipped(const struct sc_archive *archive, uint64_t offset);
 struct sc_tables_settings;
 /* 1, or 0 and zeroed settings if the archive has no valid ones. */
 int sc_archive_get_table_settings(struct sc_archive *archive, struct sc_tables_settings *ret_settings,

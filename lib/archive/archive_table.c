@@ -64,6 +64,13 @@ bool sc_archive_skipped(const struct sc_archive *archive, uint64_t offset)
 	return sc_archive_past(&archive->epoch, offset) != offset;
 }
 
+uint64_t sc_archive_unskipped(const struct sc_archive *archive, uint64_t offset)
+{
+	while (sc_archive_skipped(archive, offset))
+		offset = sc_archive_past(&archive->epoch, offset);
+	return offset;
+}
+
 int sc_archive_get_table_settings(struct sc_archive *archive,
 				  struct sc_tables_settings *ret_settings, struct sc_err *err)
 {

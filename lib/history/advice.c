@@ -207,13 +207,12 @@ const char *sc_advice_removed_from_server(const struct sc_selection *rows, uint6
 
 static bool is_silent_loss(const struct sc_archive *archive, struct sc_offsets rows)
 {
-	/* A loss beside a gap is recorded together with the gap, which stays when its rows return. */
-	const bool ends_with_gap = sc_archive_skipped(archive, rows.next - 1) &&
-				   !sc_archive_skipped(archive, rows.next);
+	const uint64_t after_gap = sc_archive_unskipped(archive, rows.first);
 
-	if (sc_archive_skipped(archive, rows.first))
-		return !ends_with_gap;
-	return rows.first >= sc_survey_rows_end(sc_archive_state(archive));
+	/* A loss beside a gap is recorded together with the gap, which stays when its rows return. */
+	if (rows.next == after_gap)
+		return false;
+	return rows.next < after_gap || after_gap >= sc_survey_rows_end(sc_archive_state(archive));
 }
 
 static void report_loss(struct sc_history *h, struct sc_offsets rows, enum sc_loss_state state)
@@ -221,7 +220,7 @@ static void report_loss(struct sc_history *h, struct sc_offsets rows, enum sc_lo
 	struct sc_err warning;
 
 	sc_err_set(&warning, SC_E_PARTIAL, "reading", "it lacks %s, recorded as lost%s",
-		   SC_NUMBERED("row", rows.first, rows.next - 1),
+		   SC_NUMBERED("offset", rows.first, rows.next - 1),
 		   state == SC_LOSS_ACCEPTED ? " (accepted)" : "");
 	sc_err_on(&warning, "archive", sc_history_name(h));
 	sc_err_cause(&warning, SC_CAUSE_GAP);
@@ -234,7 +233,9 @@ bool sc_advise_losses(struct sc_history *h, const struct sc_range *range, uint64
 {
 	const struct sc_archive_state kept = sc_archive_state(h->archive);
 	const uint64_t rows_end = sc_survey_rows_end(kept);
-	struct sc_offsets rows = { .next = MAX(range->from, MIN(from, rows_end)) };
+	const uint64_t start = MIN(from, rows_end);
+	/* A time resolves to the next row, so it may also select the gap before START. */
+	struct sc_offsets rows = { .next = MAX(range->from, range->since_given ? 0 : start) };
 	struct sc_losses losses = { .latest_us = 0 };
 	enum sc_loss_state state;
 	struct sc_err ignored;
@@ -248,7 +249,9 @@ bool sc_advise_losses(struct sc_history *h, const struct sc_range *range, uint64
 	/* A row is older than the record of its loss. */
 	may_match = !range->since_given || range->since_us <= losses.latest_us;
 	while (may_match && sc_losses_next(&losses, rows.next, &rows, &state) && rows.first < end) {
-		if (!is_silent_loss(h->archive, rows))
+		if (sc_archive_unskipped(h->archive, rows.first) < start)
+			rows.first = start;
+		if (rows.first >= rows.next || !is_silent_loss(h->archive, rows))
 			continue;
 		report_loss(h, rows, state);
 		has_warned = true;

@@ -554,6 +554,7 @@ accept_lost_end() {
 	mkdir B
 	seq 3 | sc-log append -q --create u
 	sc-seal u --force --archive B
+	before_loss=$(date -u +%FT%T.%6NZ)
 	seq 3 | sc-log append -q u
 	rm u/journal/*4.journal
 	run -65 sc-seal u --force --archive B
@@ -562,7 +563,7 @@ accept_lost_end() {
 }
 
 @test "readers of an archive report a loss after its last row, if their range includes it" {
-	local lost='it lacks rows 4 to 6, recorded as lost (accepted)' options
+	local lost='it lacks offsets 4 to 6, recorded as lost (accepted)' options
 
 	accept_lost_end
 	for options in '' -q '--to 4' '--last 3' '--since 1h' --reverse '--cursor c'; do
@@ -588,10 +589,10 @@ accept_lost_end() {
 	accept_lost_end
 	sc-log restore u --archive B
 	for _ in before after; do
-		for reader in sc-catchup 'sc-log verify'; do
+		for reader in sc-catchup 'sc-log verify' "sc-catchup --since $before_loss"; do
 			# shellcheck disable=SC2086
 			run -0 $reader B/u
-			[[ $(grep -c 'lacks rows 4 to 6, recorded as lost' <<<"$output") == 1 ]]
+			[[ $(grep -c 'lacks offsets 4 to 6, recorded as lost' <<<"$output") == 1 ]]
 		done
 		seq 3 | sc-log append -q u
 		sc-seal u --force --archive B
@@ -618,4 +619,24 @@ accept_lost_end() {
 	run -0 --separate-stderr sc-log verify B/u
 	[[ $output == *' 9 rows '* && -z $stderr ]]
 	sc-catchup u --verify
+}
+
+@test "nor is it one as soon as the segment after it is put back" {
+	mkdir B
+	seq 3 | sc-log append -q --create u
+	sc-seal u --force --archive B
+	rm -r u
+	sc-log restore u --archive B
+	for _ in 1 2; do
+		seq 3 | sc-log append -q u
+		sc-seal u --force --archive B
+	done
+	sc-log trim u --before 1048583
+	mv B/u/sealed/*1048582.* .
+	sc-seal u --accept-loss
+	run -1 sc-log verify B/u
+	[[ $output == *'was accepted'* && $output != *'recorded as lost'* ]]
+	mv ./*.zst B/u/sealed
+	run -0 --separate-stderr sc-log verify B/u
+	[[ $output == *' 9 rows '* && -z $stderr ]]
 }
