@@ -273,6 +273,30 @@ static int find_margin(struct sc_fill *f, int64_t time_us, uint64_t seam, int si
 	return rc;
 }
 
+int sc_fill_align_end(struct sc_fill *f, int64_t last_us, int64_t *ret_other_us, struct sc_err *err)
+{
+	struct comparison c = { .f = f, .before = &f->own.start };
+	struct sc_match m = { .known_ahead_us = NULL };
+	uint64_t from = 0;
+	int rc = find_margin(f, last_us, f->own.next, -1, &from, err);
+
+	if (rc == 0)
+		rc = sc_fill_scan(&f->own, MAX(from, f->own.first), f->own.next, err);
+	if (rc == 0)
+		rc = read_chunk(&c, &m, err);
+	if (rc == 0 && m.own.count)
+		rc = pair_chunk(&c, &m, err);
+	if (rc == 0 && m.anchor_count >= ANCHORS_MIN) {
+		const struct sc_match_row *row = &m.own.rows[m.own.count - 1];
+
+		*ret_other_us = row->aligned_us + (last_us - row->time_us);
+		rc = 1;
+	}
+	sc_match_done(&c.keyless);
+	sc_match_done(&m);
+	return rc;
+}
+
 int sc_fill_compare(struct sc_fill *f, const struct sc_fill_group *g, struct sc_err *err)
 {
 	const struct sc_fill_seam *first = f->own.seams.items + g->first,

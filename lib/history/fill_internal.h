@@ -127,6 +127,9 @@ int sc_fill_read_row(struct sc_fill *f, struct sc_fill_log *log, uint64_t offset
 void sc_fill_describe_row(const struct sc_fill *f, const char *tried, const char *reason,
 			  struct sc_err *warning);
 
+/* 1 with the other log's time for the first log's last row, at LAST_US, or 0 if no anchors show it. */
+int sc_fill_align_end(struct sc_fill *f, int64_t last_us, int64_t *ret_other_us,
+		      struct sc_err *err);
 /* Sets the stretches and the taken rows, and adds the inserts inside merged outages. */
 int sc_fill_compare(struct sc_fill *f, const struct sc_fill_group *group, struct sc_err *err);
 /* Then completes the inserts, and adds the group's periods. */

@@ -92,17 +92,31 @@ static bool has_local_capture(struct sc_log *log)
 	return sc_status_read(sc_log_path(log), SC_STATUS_CAPTURE).updated_us != 0;
 }
 
-/* 1 if the range continues after TIME_US. Without --until, it ends with the rows of both logs. */
-static int continues_after(struct sc_fill *f, int64_t time_us, struct sc_err *err)
+static int has_rows_after(struct sc_fill_log *log, int64_t time_us, struct sc_err *err)
 {
 	const struct sc_range later = { .since_given = true, .since_us = time_us + 1 };
 	uint64_t from = 0, end = 0;
+	int rc = sc_history_range(log->source.history, &later, false, &from, &end, err);
+
+	return rc < 0 ? sc_source_explain(&log->source, false, rc, err) : from < end;
+}
+
+/* 1 if the range continues after the last row, at TIME_US. Without --until, it ends with the rows of both logs. */
+static int continues_after(struct sc_fill *f, int64_t time_us, struct sc_err *err)
+{
+	int64_t other_us = 0;
 	int rc;
 
 	if (f->until_us < INT64_MAX || f->since_us > time_us)
 		return f->until_us > time_us;
-	rc = sc_history_range(f->other.source.history, &later, false, &from, &end, err);
-	return rc < 0 ? sc_source_explain(&f->other.source, false, rc, err) : from < end;
+	rc = has_rows_after(&f->other, time_us, err);
+	if (rc != 0)
+		return rc;
+	/* A slow clock can put all of the other log's rows before that time. */
+	rc = sc_fill_load_seams(&f->other, err);
+	if (rc == 0)
+		rc = sc_fill_align_end(f, time_us, &other_us, err);
+	return rc < 1 ? rc : has_rows_after(&f->other, other_us, err);
 }
 
 int sc_fill_add_open_seam(struct sc_fill *f, struct sc_err *err)

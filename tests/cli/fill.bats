@@ -383,6 +383,18 @@ lose_machine() {
 	done
 }
 
+@test "that time is also filled if the other log's slow clock puts all its rows before it" {
+	lose_machine
+	ahead=-240 record slow 1-400
+	gives 1-400 shelf/c --fill slow --contiguous
+	gives 250-400 shelf/c --fill slow --since "$(at 250)" --contiguous
+	remains 'unconfirmed 300-400' shelf/c --fill slow
+	for last in 280 300; do
+		ahead=-240 record "to-$last" "1-$last"
+		completes '1-300' shelf/c --fill "to-$last"
+	done
+}
+
 @test "offsets that a restore skipped are judged with their outage" {
 	lose_machine
 	sc-log restore c --archive shelf
