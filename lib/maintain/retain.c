@@ -437,10 +437,11 @@ static bool may_stay_unsealed(const struct sc_log *log)
 
 /*
  * Adds the command that moves rows to an archive, until half of the log's BYTES remain. If they are
+ * UNSEALED, it needs --force, because a journal is evicted only when sealing it fails. If they are
  * ALL_ACTIVE, their journal can go only after another one has been started.
  */
 static void advise_archive(const struct sc_round *r, bool has_archive, uint64_t bytes,
-			   bool all_active, struct sc_bytes *advice)
+			   bool unsealed, bool all_active, struct sc_bytes *advice)
 {
 	const char *path = SC_WORD(r->target->path);
 	const uint64_t keep_kib = MAX(bytes / 2 / 1024, 1);
@@ -450,7 +451,7 @@ static void advise_archive(const struct sc_round *r, bool has_archive, uint64_t 
 		      "%s--keep-local %" PRIu64 "%s; ",
 		      all_active ? "free 64 KiB for a new journal, and " : "",
 		      has_archive ? "the log's archive" : "another disk", path,
-		      all_active ? "--force " : "", keep_kib < 1024 ? keep_kib : keep_kib / 1024,
+		      unsealed ? "--force " : "", keep_kib < 1024 ? keep_kib : keep_kib / 1024,
 		      keep_kib < 1024 ? "KiB" : "MiB");
 	/* Recorded before there is an archive, the limit would let another job delete last copies. */
 	if (sc_settings_of(r->target->log)->retention.tiers[SC_RETAIN_LOCAL].recorded)
@@ -478,7 +479,7 @@ bool sc_round_make_room(struct sc_round *r, struct sc_err *full)
 	if (!r->o->ship_given && (state.segments || may_stay_unsealed(log)) &&
 	    sc_log_usage(log, &usage, &ignored) == 0)
 		advise_archive(r, status.has_archive,
-			       state.segments ? usage.segment_bytes : state.bytes,
+			       state.segments ? usage.segment_bytes : state.bytes, !state.segments,
 			       !state.segments && !has_journal, &advice);
 	if (advice.len)
 		sc_err_next(full, "%.*sfree some disk space and retry", (int)advice.len, text);

@@ -122,6 +122,17 @@ fill() {
 	sc-log info small/t --json | jq -e '.archive.only == []'
 }
 
+@test "the advice frees a full disk of a journal that is not yet due for sealing" {
+	mount_small
+	seq 100000 | sc-log append --create small/t >stored
+	cat /dev/zero >small/ballast || :
+	truncate -s -64K small/ballast
+	run -74 --separate-stderr sc-seal small/t --force --json
+	follow sc-seal 's/;.*//; s/DIR/A/'
+	long_rows 500 | sc-log append small/t >>stored
+	sc-catchup small/t | cmp - stored
+}
+
 @test "the check passes with a reminder to seal" {
 	long_rows 68000 | sc-log append -q --create t
 	run -0 sc-log check t --levels
