@@ -164,32 +164,34 @@ int run_source(const void *given, char *const *operands, struct sc_err *err)
 	return rc < 0 ? rc : 0;
 }
 
-/* Whether all that LOG has accepted are breaks in its hash chain, which are empty holes. */
-static bool has_only_breaks(const struct sc_log *log)
+/* The breaks in its hash chain that LOG has accepted, which are empty holes. */
+static size_t count_breaks(const struct sc_log *log)
 {
 	const struct sc_pair_list *holes = &sc_settings_of(log)->holes;
+	size_t count = 0;
 
 	for (size_t i = 0; i < holes->count; i++)
-		if (holes->items[i][0] != holes->items[i][1])
-			return false;
-	return holes->count > 0;
+		count += holes->items[i][0] == holes->items[i][1];
+	return count;
 }
 
 int run_reindex(const void *given, char *const *operands, struct sc_err *err)
 {
 	struct sc_log *log = NULL;
+	size_t breaks;
 	int rc;
 
 	sc_meter_begin("reindex", given);
 	rc = sc_log_reindex(operands[0], err);
 	if (rc == 1 && sc_log_open(operands[0], SC_LOG_READ, &log, NULL) == 0)
 		sc_damage_hint_unsealed(log);
-	if (log && has_only_breaks(log))
+	breaks = log ? count_breaks(log) : 0;
+	if (breaks)
 		sc_say(SC_WARNING,
 		       "log '%s': accepted a break in the hash chain; the rows on one side of it "
 		       "may be from another copy of the log",
 		       operands[0]);
-	else if (rc == 1)
+	if (rc == 1 && (!breaks || breaks < sc_settings_of(log)->holes.count))
 		sc_say(SC_WARNING,
 		       "log '%s': rows are missing because files are absent or damaged; the log "
 		       "continues without them; run sc-log verify for details, or restore the "

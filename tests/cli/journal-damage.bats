@@ -357,9 +357,16 @@ mix() {
 @test "reindex accepts rows from a diverged copy" {
 	mix
 	run -1 follow 'sc-log reindex'
-	[[ $output == *'accepted a break in the hash chain'* ]]
+	[[ $output == *'accepted a break in the hash chain'* && $output != *'rows are missing'* ]]
 	sc-seal t -A A --force
 	sc-log verify t
 	sc-log check t
 	sc-catchup A/t --payload | cmp - <(seq 1000 && seq 5001 6000 && seq 2001 4000)
+}
+
+@test "reindex reports both a break and missing rows" {
+	mix
+	rm "$(segment t 1)"
+	run -1 sc-log reindex t
+	[[ $output == *'accepted a break in the hash chain'*'rows are missing'* ]]
 }
