@@ -42,8 +42,9 @@ static inline bool call_passes(const char *verb, int fd, const char *name)
 	snprintf(link, sizeof(link), "/proc/self/fd/%d", fd);
 	if (fd >= 0 && readlink(link, path, sizeof(path) - 1) < 0)
 		abort();
-	snprintf(calls.texts[calls.count++], CALL_SIZE, "%s %s%s%s", verb, path,
-		 *path && *name ? "/" : "", name);
+	if (snprintf(calls.texts[calls.count++], CALL_SIZE, "%s %s%s%s", verb, path,
+		     *path && *name ? "/" : "", name) >= CALL_SIZE)
+		abort(); /* no pattern would match its end */
 	if (!call_triggers(&calls.failing))
 		return true;
 	errno = ENOSPC;
