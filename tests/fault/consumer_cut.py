@@ -14,7 +14,9 @@ from pathlib import Path
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "lib"))
 import guide
+from clock import preload
 from lab import LIMIT_S, ROOT, Lab, Program, Skip, check, environment, good, read_ready, run, until
+from record import DIRSYNC, DSYNC, SYNC, read_trace
 
 lab = Lab()
 MESSAGES = b'{"price":101}\n{"price":99}\n{"price":103}\n'
@@ -59,8 +61,8 @@ class Disk:
     def expect(self, name: str, lines: list[str]) -> None:
         check(sorted(self.lines(name)) == sorted(lines), name, "has", self.lines(name), "instead of", lines)
 
-    def shell(self, script: str, status: int = 0) -> None:
-        done = subprocess.run(["sh", "-euc", script], cwd=self.path, env=environment({"url": self.url}),
+    def shell(self, script: str, status: int = 0, env: dict[str, str] | None = None) -> None:
+        done = subprocess.run(["sh", "-euc", script], cwd=self.path, env=environment({"url": self.url} | (env or {})),
                               stdin=subprocess.DEVNULL, capture_output=True, timeout=LIMIT_S, check=False)
         check(done.returncode == status, script, "ended with", done.returncode, done.stderr)
 
@@ -143,11 +145,11 @@ def the_syncs_for_a_backlog(folder):
             "local": (1.25, "sc-log read data/trades --cursor local --exec 'read -r row'"),
             "remote": (1.25, "sc-sub $url --start earliest --until-end --cursor remote --exec 'read -r row'")}
     for cursor, (limit, script) in jobs.items():
-        (disk.path / "job").write_text(script)
-        with disk.served():  # LeakSanitizer cannot run under ptrace
-            disk.shell("ASAN_OPTIONS=detect_leaks=0 strace -f --seccomp-bpf -e fsync,fdatasync -o syncs sh -eu job")
+        trace = Path(folder, f"{cursor}.trace")
+        with disk.served():
+            disk.shell(script, env=preload("record") | {"SC_RECORD": f"{disk.path}:{trace}"})
         disk.expect(cursor, [str(rows)])
-        syncs = sum("sync(" in line for line in disk.lines("syncs"))
+        syncs = sum(record.kind in (SYNC, DIRSYNC, DSYNC) for record in read_trace(trace))
         print(f"{cursor}: {syncs} syncs for {rows} rows")
         check(0 < syncs <= limit * rows, "too many syncs")
 

@@ -12,39 +12,18 @@ import fcntl
 import os
 import random
 import shutil
-import struct
 import tempfile
 import threading
 
 from world import Place, Server, Wrong, check  # noqa: F401  (world first: it says where lab is)
 from lab import BUILD, Lab, sanitized
+from record import CREATE, DIRSYNC, DSYNC, HEAD, LINK, MARK, MKDIR, RENAME, RMDIR, SIZE, SYNC, UNLINK, WRITE, read_trace
 from web import until
 
 lab = Lab()
 STATES = int(os.environ.get("SC_STATES", "1" if sanitized() else "4"))
-# as in tests/fault/trace.h
-CREATE, SIZE, WRITE, SYNC, DIRSYNC, RENAME, LINK, UNLINK, MKDIR, RMDIR, ACK, MARK, DSYNC, ODD = range(1, 15)
 SECTOR = 512
-HEAD = struct.Struct("=IIQQII")
 JSON = "application/json"
-
-
-class Record:
-    def __init__(self, kind, ino, at, path, data):
-        self.kind, self.ino, self.at, self.path, self.data = kind, ino, at, path, data
-
-
-def read_trace(path):
-    with open(path, "rb") as f:
-        raw = f.read()
-    records, at = [], 0
-    while at < len(raw):
-        kind, _, ino, where, path_len, data_len = HEAD.unpack_from(raw, at)
-        at += HEAD.size
-        records.append(Record(kind, ino, where, raw[at:at + path_len].decode(), raw[at + path_len:at + path_len + data_len]))
-        at += path_len + data_len
-        check(kind != ODD, "the folder was changed in a way that is not modelled:", records[-1].path, records[-1].data)
-    return records
 
 
 class File:
