@@ -125,7 +125,9 @@ class Restore(Judge, commands=("sc-log restore",)):
         place = os.path.dirname(self.path) if self.path else backup.archiving.place
         archived = causes.expected_rows(self.archive)
         log = Log(path, local.stream, Archiving(place, archived), tip=self.tip, archive=local.archive, restored_floor=local.floor)
-        if self.command.has("--partial"):  # the rows after the restored ones are a hole
+        if local.tip and (lost_end := self.accepted_end()):
+            log.tip = lost_end
+        if self.command.has("--partial") or log.tip is not self.tip:  # the rows after the restored ones are a hole
             log.damaged = set(log.history) - set(timeline(local.tip))
             log.reindexed = frozenset(log.damaged)
             for row in log.damaged:  # also for any log that is later restored from this one
@@ -160,6 +162,14 @@ class Restore(Judge, commands=("sc-log restore",)):
             was_owner = self.path and other.archive == self.path and world.local(other).owner == self.archive.owner
             if was_owner and other is not log:  # a resumed restore has owned the archive since its first attempt
                 other.displaced_by = None if other.may_reuse else local.owner
+
+    def accepted_end(self) -> Row | None:
+        """The last row that was given up after the archive's last one. The log keeps its offset, unless a gap has taken that."""
+        if self.backup or not self.tip:
+            return None
+        gaps = self.world.archive(self.path).gaps
+        later = {row for row in self.world.rows.values() if row.abandoned and row is not self.tip and leads_to(self.tip, row)}
+        return files.last({row for row in later if self.archive.has_accepted(row) and not any(row.offset in gap for gap in gaps)})
 
     def warns_of_misdated(self, newest: files.Limits, result: Result) -> bool:
         """Only their times order the limits of two copies, and NEWEST were recorded while the clock was behind."""
