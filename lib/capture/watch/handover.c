@@ -56,6 +56,17 @@ static bool is_of_silent_channel(const struct sc_pairing *p, const struct sc_kin
 	       ((kind->is_broadcast || exceeds_opening) && !is_uneven(kind));
 }
 
+/* The active connection began with one too, and may have supplied updates that are newer. */
+static bool is_stale_snapshot(const struct sc_pairing *p, const struct sc_kind *kind,
+			      const struct entry *e)
+{
+	const bool is_only_one = kind->sides[SC_SIDE_ACTIVE].count == 1 &&
+				 kind->sides[SC_SIDE_STANDBY].count == 1;
+
+	return is_only_one && e->at_us < p->standby.position_us[e->side] &&
+	       !sc_lone_is_omitted(p, kind, e);
+}
+
 static bool is_to_record(const struct sc_pairing *p, const struct sc_kind *kind,
 			 const struct entry *e, int64_t silent_us)
 {
@@ -65,6 +76,8 @@ static bool is_to_record(const struct sc_pairing *p, const struct sc_kind *kind,
 	const bool is_in_silence = silent_us && e->at_us > silent_us && !may_be_early;
 	const bool is_recent = p->standby.position_us[e->side] - e->at_us < GRACE_US;
 
+	if (may_be_early && is_stale_snapshot(p, kind, e))
+		return false;
 	if (!is_overtaken(p, e))
 		return !sc_lone_is_superseded(p, kind, e) ||
 		       (sc_kind_is_exact(kind) && !sc_kind_is_own(kind));
@@ -75,6 +88,8 @@ static bool is_to_record(const struct sc_pairing *p, const struct sc_kind *kind,
 		return false;
 	if (sc_lone_is_superseded(p, kind, e))
 		return kind->pairs.is_silent && is_in_silence;
+	if (may_be_early && !p->standby.has_begun) /* the outage of an early switch covers it */
+		return false;
 	return is_in_silence || is_recent || (is_reliable(kind, e) && is_after_trial(p, e));
 }
 

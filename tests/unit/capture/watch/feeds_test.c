@@ -49,6 +49,25 @@ TEST(a_snapshot_that_a_lagging_standby_gets_after_the_switch_is_skipped)
 	CHECK_OUTCOME(SWITCH | OUTAGE);
 }
 
+TEST(a_snapshot_just_before_the_last_common_message_is_not_recorded_again)
+{
+	FEED(.fault = STALL, .at_ms = 3100, .switch_ms = 5000);
+	CHANNEL(BROADCAST, TRADE, .every_ms = 300);
+	CHANNEL(SNAPSHOTS, SNAPSHOT, .standby_ms = 2600);
+	CHECK_OUTCOME(SWITCH | OUTAGE);
+	CHECK(strstr(s.recorded, "trades") && !strstr(s.recorded, "snapshot"));
+}
+
+TEST(an_update_from_before_the_active_connection_began_its_channel_is_not_recorded)
+{
+	FEED(.fault = CUT, .at_ms = 3900);
+	CHANNEL(BROADCAST, TRADE, .every_ms = 300);
+	CHANNEL(BROADCAST, BOOK, .every_ms = 2000, .active_ms = 2500);
+	CHANNEL(SNAPSHOTS, SNAPSHOT, .active_ms = 2500);
+	CHECK_OUTCOME(SWITCH | OUTAGE);
+	CHECK(!feed.is_recorded[1][place_at(2000)]); /* it would follow a newer snapshot */
+}
+
 TEST(a_channel_that_begins_late_on_the_active_connection_is_not_silent)
 {
 	FEED(.fault = NO_FAULT);
