@@ -56,28 +56,37 @@ static bool is_of_silent_channel(const struct sc_pairing *p, const struct sc_kin
 	       ((kind->is_broadcast || exceeds_opening) && !is_uneven(kind));
 }
 
-/* The active connection began with one too, and may have supplied updates that are newer. */
-static bool is_stale_snapshot(const struct sc_pairing *p, const struct sc_kind *kind,
-			      const struct entry *e)
+/* In both openings, it may as well be of a channel that began earlier on the standby. */
+static bool may_be_early(const struct sc_pairing *p, const struct sc_kind *kind,
+			 const struct entry *e)
 {
-	const bool is_only_one = kind->sides[SC_SIDE_ACTIVE].count == 1 &&
-				 kind->sides[SC_SIDE_STANDBY].count == 1;
+	return !is_after_trial(p, e) && !kind->pairs.is_silent && !kind->is_broadcast &&
+	       !e->is_shared;
+}
 
-	return is_only_one && e->at_us < p->standby.position_us[e->side] &&
-	       !sc_lone_is_omitted(p, kind, e);
+/*
+ * The active connection may have supplied something newer: the updates after this snapshot, or the
+ * snapshot after this update. A rare message that it omitted looks the same, so this needs an outage.
+ */
+static bool may_be_outdated(const struct sc_pairing *p, const struct sc_kind *kind,
+			    const struct entry *e)
+{
+	const bool may_be_snapshot = kind->sides[SC_SIDE_ACTIVE].count == 1 &&
+				     kind->sides[SC_SIDE_STANDBY].count == 1 &&
+				     !sc_lone_is_omitted(p, kind, e);
+
+	if (!is_unique_data(e) || !may_be_early(p, kind, e) || p->standby.has_begun)
+		return false;
+	return is_overtaken(p, e) ||
+	       (may_be_snapshot && e->at_us < p->standby.position_us[e->side]);
 }
 
 static bool is_to_record(const struct sc_pairing *p, const struct sc_kind *kind,
 			 const struct entry *e, int64_t silent_us)
 {
-	/* In both openings, it may as well be of a channel that began earlier on the standby. */
-	const bool may_be_early = !is_after_trial(p, e) && !kind->pairs.is_silent &&
-				  !kind->is_broadcast && !e->is_shared;
-	const bool is_in_silence = silent_us && e->at_us > silent_us && !may_be_early;
+	const bool is_in_silence = silent_us && e->at_us > silent_us && !may_be_early(p, kind, e);
 	const bool is_recent = p->standby.position_us[e->side] - e->at_us < GRACE_US;
 
-	if (may_be_early && is_stale_snapshot(p, kind, e))
-		return false;
 	if (!is_overtaken(p, e))
 		return !sc_lone_is_superseded(p, kind, e) ||
 		       (sc_kind_is_exact(kind) && !sc_kind_is_own(kind));
@@ -88,8 +97,6 @@ static bool is_to_record(const struct sc_pairing *p, const struct sc_kind *kind,
 		return false;
 	if (sc_lone_is_superseded(p, kind, e))
 		return kind->pairs.is_silent && is_in_silence;
-	if (may_be_early && !p->standby.has_begun) /* the outage of an early switch covers it */
-		return false;
 	return is_in_silence || is_recent || (is_reliable(kind, e) && is_after_trial(p, e));
 }
 
@@ -108,10 +115,11 @@ static int64_t release_surplus(struct sc_pairing *p, int64_t silent_us)
 		/* A timer's messages can be aligned by their times, but dense ones cannot. */
 		const bool is_unaligned = e->at_us > near_us && sc_kind_is_dense(kind) &&
 					  sc_kind_is_own(kind);
+		const bool is_wanted = is_to_record(p, kind, e, silent_us);
 
-		if (is_to_record(p, kind, e, silent_us))
+		if (is_wanted && !may_be_outdated(p, kind, e))
 			put(&p->released, take(&p->queues[SC_SIDE_STANDBY], e));
-		else if (is_unique_data(e) && (may_be_of_silent || is_unaligned))
+		else if (is_unique_data(e) && (is_wanted || may_be_of_silent || is_unaligned))
 			doubt_us = MIN(doubt_us,
 				       is_unaligned ? e->at_us : MAX(e->at_us - OPENING_US, 1));
 	}

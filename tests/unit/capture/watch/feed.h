@@ -61,7 +61,7 @@ enum fault {
 struct plan {
 	enum fault fault;
 	int at_ms, pause_ms;
-	bool hits_standby;
+	bool hits_standby, resubscribes;
 	int standby_ms;  /* when it opens, if not at once */
 	int replaced_ms; /* when it gives way to a second one, as it does after five minutes */
 	int lag_ms;      /* of the standby; if negative, it leads */
@@ -309,7 +309,8 @@ static inline void add_source(struct source c)
 
 static inline void begin_feed(struct plan plan)
 {
-	start((struct sc_watch_options){ .has_standby = true }, 0);
+	start((struct sc_watch_options){ .has_standby = true, .resubscribes = plan.resubscribes },
+	      0);
 	s.observe = observe_action;
 	feed = (struct feed){ .plan = plan, .ready_ms = INT_MAX, .outage_ms = INT_MAX };
 	add_link(SC_SIDE_ACTIVE, -plan.lag_ms);

@@ -68,6 +68,24 @@ TEST(an_update_from_before_the_active_connection_began_its_channel_is_not_record
 	CHECK(!feed.is_recorded[1][place_at(2000)]); /* it would follow a newer snapshot */
 }
 
+TEST(an_omitted_update_that_looks_as_early_is_inside_the_outage)
+{
+	FEED(.fault = OMISSION, .at_ms = 1000, .switch_ms = 3900);
+	CHANNEL(BROADCAST, BOOK, .every_ms = 2000);
+	CHANNEL(BROADCAST, TRADE, .every_ms = 300);
+	CHECK_OUTCOME(SWITCH | OUTAGE | LOSS);
+}
+
+TEST(a_rare_message_that_looks_like_a_snapshot_causes_a_new_subscription)
+{
+	FEED(.fault = OMISSION, .at_ms = 8000, .standby_ms = 11000, .switch_ms = 14400,
+	     .resubscribes = true);
+	CHANNEL(BROADCAST, BOOK, .every_ms = 7000);
+	CHANNEL(BROADCAST, TRADE, .every_ms = 300);
+	CHECK_OUTCOME(SWITCH | OUTAGE | LOSS);
+	CHECK_INT(s.closed, ACTIVE);
+}
+
 TEST(a_channel_that_begins_late_on_the_active_connection_is_not_silent)
 {
 	FEED(.fault = NO_FAULT);
