@@ -79,7 +79,14 @@ small_tree() {
 	returns 0
 }
 
-returns() { echo "int sc_value(void); int sc_value(void) { return $1; }" >lib/value.c; }
+# Files that are written within one tick of the kernel's clock have the same time, so make would miss the next change.
+age() { find . -exec touch -h -d "@$((EPOCHSECONDS - 60))" {} +; }
+
+returns() {
+	age
+	echo "int sc_value(void); int sc_value(void) { return $1; }" >lib/value.c
+}
+
 plainly() { env -i PATH="$PATH" "$@"; }
 
 # makes 'STEP...' [VARIABLE=VALUE]...: building the program and the test compiles or links exactly these.
@@ -158,6 +165,7 @@ makes() {
 @test "compile_commands.json has a working command for each source, also a new one" {
 	small_tree
 	plainly make all CPPFLAGS='-DTEXT=\"100%\"'
+	age
 	touch lib/value.h
 	printf '%s\n' '#include "value.h"' 'const char *text = TEXT SC_VERSION;' >tests/new.c
 	plainly make all
