@@ -4,6 +4,7 @@ load ../lib/common
 
 setup() {
 	sc_setup
+	export GIT_CONFIG_GLOBAL=/dev/null GIT_CONFIG_SYSTEM=/dev/null
 	mkdir -p tests/{cli,lib,released} examples/{systemd,books} completions lib/sc build/bin
 	touch lib/sc/libsc.map
 	echo test-helpers: >Makefile # build.bats tests the runner with the real one

@@ -85,6 +85,7 @@ get() {
 }
 
 @test "unix sockets, IPv6, several addresses at once" {
+	grep -qs lo /proc/net/if_inet6 || skip "loopback has no IPv6"
 	ready server sc-serve --listen :0 --listen "unix:$PWD/s" --listen '[::1]:0' rows
 	[[ $(curl -s --unix-socket s http://x/healthz) == '{"status":"ok"}' ]]
 	run -0 sc-sub "ws+unix:$PWD/s:/rows" --offset 10 --until-end

@@ -173,8 +173,9 @@ published() {
 
 # Lock-step, so that nothing is done in one: epoll_wait, recvfrom, an ack and the delivery; epoll_wait, recvfrom of its ack.
 @test "a message in and out, with its acks, costs ten system calls" {
-	# Four of them pass the two reads to libwebsockets.
-	ready broker env ASAN_OPTIONS=detect_leaks=0 strace -f -c -o calls sc-broker --listen 127.0.0.1:0 --no-state
+	# Four of them pass the two reads to libwebsockets. getrandom is called for each millisecond, not for each message.
+	ready broker env ASAN_OPTIONS=detect_leaks=0 strace -f -c -e 'trace=!getrandom' -o calls \
+		sc-broker --listen 127.0.0.1:0 --no-state
 	"$SC_BUILD/bench/msgbench" one --port "$port" --secs 1 --warmup 0 >result
 	kill "$(jq .pid broker.ready)"
 	await broker

@@ -57,6 +57,7 @@ class Connection:
         self.request = None
         self.gone = False
         self.reading = None
+        self.syncs, self.last_pong = 0, None
         self.record = {"at": time.time(), "path": None, "headers": {}, "received": [], "sent": [], "pongs": 0,
                        "close": None, "ended": None}
 
@@ -97,6 +98,7 @@ class Connection:
             self.record["received"].append({"at": time.time(), "text": frame.data.decode(errors="replace")})
         elif frame.opcode is Opcode.PONG:
             self.record["pongs"] += 1
+            self.last_pong = frame.data
         elif frame.opcode is Opcode.CLOSE:
             self.record["close"] = {"code": self.protocol.close_rcvd.code, "reason": self.protocol.close_rcvd.reason}
         self.server.report()
@@ -224,9 +226,11 @@ class Connection:
         await self.flush()
 
     async def do_sync(self):
-        seen = self.record["pongs"]
-        await self.do_ping()
-        await self.until(lambda: self.record["pongs"] > seen)
+        self.syncs += 1
+        payload = b"sync %d" % self.syncs  # the pongs of earlier pings may still be on their way
+        self.protocol.send_ping(payload)
+        await self.flush()
+        await self.until(lambda: self.last_pong == payload)
 
     async def do_raw(self, digits):
         self.writer.write(bytes.fromhex(digits))
