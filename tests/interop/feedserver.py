@@ -228,9 +228,12 @@ class Connection:
     async def do_sync(self):
         self.syncs += 1
         payload = b"sync %d" % self.syncs  # the pongs of earlier pings may still be on their way
-        self.protocol.send_ping(payload)
-        await self.flush()
-        await self.until(lambda: self.last_pong == payload)
+        # libwebsockets answers only the first of the pings in one read, so another's pong may mean that this one was dropped.
+        while self.last_pong != payload:
+            seen = self.record["pongs"]
+            self.protocol.send_ping(payload)
+            await self.flush()
+            await self.until(lambda seen=seen: self.record["pongs"] > seen)
 
     async def do_raw(self, digits):
         self.writer.write(bytes.fromhex(digits))
