@@ -366,11 +366,9 @@ static CURLcode set_all(struct turn *t, struct curl_slist *headers)
 	/* libcurl 8.14 and later refuse to sign with this option; no key has a "." or ".." part. */
 	SC_CURL_SET(CURLOPT_PATH_AS_IS, t->request->sign ? 0L : 1L);
 	SC_CURL_SET(CURLOPT_NOSIGNAL, 1L);
-#if LIBCURL_VERSION_NUM >= 0x075500
 	SC_CURL_SET(CURLOPT_PROTOCOLS_STR, "http,https");
 	SC_CURL_SET(CURLOPT_REDIR_PROTOCOLS_STR,
 		    strncasecmp(t->request->url, "https:", 6) ? "http,https" : "https");
-#endif
 	SC_CURL_SET(CURLOPT_FOLLOWLOCATION, t->request->follow ? 1L : 0L);
 	SC_CURL_SET(CURLOPT_MAXREDIRS, 5L);
 	SC_CURL_SET(CURLOPT_USERAGENT, sc_version_user_agent());

@@ -136,8 +136,8 @@ void sc_s3_sum_headers(const struct sc_sums *sums, struct sc_s3_sum_headers *ret
 			sizeof(sums->md5));
 }
 
-static int call_once(struct sc_store *store, const struct sc_s3_call *call,
-		     struct sc_answer *ret_answer, struct sc_err *err)
+static int attempt_call(struct sc_store *store, const struct sc_s3_call *call,
+			struct sc_answer *ret_answer, struct sc_err *err)
 {
 	char payload[22 + 65] = "x-amz-content-sha256: " SHA256_OF_NOTHING;
 	struct sc_bytes url, token;
@@ -216,12 +216,12 @@ int sc_s3_call(struct sc_store *store, const struct sc_s3_call *call, struct sc_
 		memset(ret_answer, 0, sizeof(*ret_answer));
 		return rc;
 	}
-	rc = call_once(store, call, ret_answer, err);
+	rc = attempt_call(store, call, ret_answer, err);
 	if (rc == SC_E_NOAUTH && renew(store, ret_answer)) {
 		unsigned earlier = ret_answer->tries - 1; /* attempts that may have taken effect */
 
 		sc_request_answer_done(ret_answer);
-		rc = call_once(store, call, ret_answer, err);
+		rc = attempt_call(store, call, ret_answer, err);
 		ret_answer->tries += earlier;
 	}
 	if (!strcmp(ret_answer->code, "SignatureDoesNotMatch") && call->query &&

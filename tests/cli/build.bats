@@ -46,6 +46,29 @@ build() { env -i PATH="$PATH" make -s -C "$SC_ROOT" OUT="$PWD/out" CPPFLAGS="-I$
 	build "$PWD/out/obj/lib/base/err.o"
 }
 
+@test "a libcurl or libwebsockets that is too old is refused before anything is compiled" {
+	mkdir -p hidden/curl
+	for version in 'curl/curl.h LIBCURL_VERSION_NUM 0x075601' 'libwebsockets.h LWS_LIBRARY_VERSION_NUMBER 4000020'; do
+		echo "#define ${version#* }" >"hidden/${version%% *}"
+		run -2 build -j2
+		[[ ${lines[0]} == 'cannot build sc: it needs libcurl 7.87 and libwebsockets 4.1'*'make dist'* ]]
+		[[ -z $(find . -name '*.o') ]]
+		rm "hidden/${version%% *}"
+	done
+	echo '#define LIBCURL_VERSION_NUM 0x075700' >hidden/curl/curl.h
+	build check-system
+}
+
+# A new glibc can declare such a function in a header that the file includes, as 2.43 does with call_once in stdlib.h.
+@test "no private function has the name of one in the C standard" {
+	printf '#include <%s.h>\n' complex ctype fenv inttypes locale math setjmp signal stdio stdlib string threads time uchar wchar wctype |
+		gcc -std=c2x -fsyntax-only -aux-info declared -x c -
+	sed -nE 's/^[^(]*\b(\w+) \(.*/\1/p' declared >standard
+	grep -qx call_once standard
+	grep -rhoP --include '*.[ch]' '^static [^(=]*\b\K\w+(?=\()' "$SC_ROOT"/{lib,bin} >private
+	run -1 grep -xFf standard private
+}
+
 @test "CC may begin with an assignment" {
 	build CC='LC_ALL=C gcc' "$PWD/out/obj/lib/base/err.o"
 }

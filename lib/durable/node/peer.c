@@ -81,9 +81,7 @@ static CURLcode perform(struct sc_ds_peer *peer, const char *url, struct sc_span
 
 	SC_CURL_SET(CURLOPT_ERRORBUFFER, peer->failure);
 	SC_CURL_SET(CURLOPT_URL, url);
-#if LIBCURL_VERSION_NUM >= 0x075500
 	SC_CURL_SET(CURLOPT_PROTOCOLS_STR, "http,https");
-#endif
 	SC_CURL_SET(CURLOPT_PROXY, "");
 	SC_CURL_SET(CURLOPT_NOSIGNAL, 1L);
 	SC_CURL_SET(CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
