@@ -214,18 +214,22 @@ THREADED := cli/read-ahead cli/sc-seal-stall cli/replication-serve streams/proto
 	unit/log/remote unit/maintain/schedule cli/sc-serve-levels
 threaded-tests: $(filter $(addprefix $(OUT)/,$(THREADED:=%)),$(UNITS)) $(filter %.so,$(FAULTS))
 
-check: deps ## run the quick tier of the tests
+check-machine:
+	@tests/check-machine.sh $(OUT)
+
+check: check-machine ## run the quick tier of the tests
+	@$(PACKAGING)/deps quick
 	+@$(BUILD) duckdb slatedb all tests $(OUT)/bench/msgbench
 	@SC_BUILD=$(OUT) tests/run.sh --tier quick
 
-build-long:
+build-long: check-machine
 	@$(PACKAGING)/deps long
 	+@$(BUILD) duckdb slatedb all tests bench-tools installable
 
 check-all: build-long ## also run soaks, crash enumerations, browser and heavy interop tests (TIER=long: only those)
 	@SC_BUILD=$(OUT) tests/run.sh --tier $(if $(TIER),$(TIER),quick,long) $(SKIP:%=--skip %)
 
-check-previous: deps ## run the last release's command-line tests and examples with these programs
+check-previous: check-machine deps ## run the last release's command-line tests and examples with these programs
 	+@$(BUILD) duckdb slatedb all tests installable
 	@SC_BUILD=$(OUT) tests/run.sh $(TIER:%=--tier %) previous
 
@@ -235,11 +239,11 @@ check-release: build-long ## run the checks that take too long for .ci/run (PART
 
 # gold links the static runtime into the hundreds of test programs in less than half the time.
 FAST_LINKER = $(if $(shell command -v ld.gold),-fuse-ld=gold)
-build-asan: deps duckdb slatedb
+build-asan: check-machine deps duckdb slatedb
 	@$(call share_downloads,asan)
 	+@$(BUILD) $(call sanitized,asan,$(SANITIZE),-static-libasan -static-libubsan $(FAST_LINKER)) all tests
 
-build-tsan: deps duckdb slatedb
+build-tsan: check-machine deps duckdb slatedb
 	@$(call share_downloads,tsan)
 	+@$(BUILD) $(call sanitized,tsan,-fsanitize=thread) all threaded-tests
 
@@ -356,6 +360,6 @@ help: ## list the targets
 
 -include $(shell find $(OUT)/obj -name '*.d' 2>/dev/null)
 .PHONY: default all tests threaded-tests objects bench-tools unit deps duckdb slatedb demo demo-cluster check check-all check-asan check-tsan check-docs docs check-layers check-rooms \
-	check-previous check-release check-format build-long build-asan build-tsan lint format fuzz bench install deb uninstall clean help check-system test-helpers
+	check-previous check-release check-format build-long build-asan build-tsan lint format fuzz bench install deb uninstall clean help check-system check-machine test-helpers
 .SECONDARY:
 .DELETE_ON_ERROR:

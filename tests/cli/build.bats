@@ -84,6 +84,27 @@ build() { env -i PATH="$PATH" make -s -C "$SC_ROOT" OUT="$PWD/out" CPPFLAGS="-I$
 	[[ $output == *'it needs Linux with glibc'* && ${#lines[@]} -eq 1 ]]
 }
 
+@test "make check stops at once in a path with a space" {
+	mkdir 'My Projects'
+	(cd "$SC_ROOT" && cp --parents -t "$OLDPWD/My Projects" Makefile lib/sc/libsc.mk examples/packaging/{version,dist/dist.mk} tests/check-machine.sh)
+	mkdir 'My Projects/bin'
+	run -2 plainly make -s -C 'My Projects' check
+	[[ ${lines[0]} == 'cannot run the tests: they need a path without spaces'* && ${#lines[@]} -eq 2 ]]
+	mv 'My Projects' projects
+	plainly SC_DUCKDB=any make -s -C projects check-machine
+}
+
+@test "make check stops at once on a processor without AVX2, unless it is given another DuckDB" {
+	local on_old_processor=(unshare --map-root-user --mount sh -ec 'mount --bind cpuinfo /proc/cpuinfo; exec "$@"' sh)
+
+	[[ $(uname -m) == x86_64 ]] || skip "needs x86-64"
+	sed 's/ avx2//' /proc/cpuinfo >cpuinfo
+	"${on_old_processor[@]}" true || skip "cannot create a mount namespace"
+	run -2 plainly "${on_old_processor[@]}" make -s -C "$SC_ROOT" OUT="$PWD/out" check
+	[[ ${lines[0]} == 'cannot run the tests: '*AVX2*SC_DUCKDB* && ! -e out ]]
+	plainly SC_DUCKDB=any "${on_old_processor[@]}" make -s -C "$SC_ROOT" OUT="$PWD/out" check-machine
+}
+
 @test "make dist says at its start that it needs Debian 12" {
 	run -2 build dist IS_DEBIAN_12=
 	[[ $output == *'make dist needs Debian 12'* && ! -e out ]]

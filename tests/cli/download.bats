@@ -85,15 +85,26 @@ download() {
 	[[ $(<lib/libslatedb_uniffi.so) == slate ]]
 }
 
+# deps_with TARGET [PACKAGE]: as root, with only that package installed, and an apt that prints its arguments.
+deps_with() {
+	mkdir -p system
+	printf '#!/bin/sh\necho 0\n' | install /dev/stdin system/id
+	printf '#!/bin/sh\nfor name; do [ "$name" != "%s" ] || echo installed; done\n' "${2-}" | install /dev/stdin system/dpkg-query
+	ln -sf /bin/echo system/apt-get
+	ln -sf "$(command -v dirname)" "$(command -v env)" /bin/sh system/
+	PATH=$PWD/system "$SC_ROOT/examples/packaging/deps" "$1"
+}
+
 @test "the downloads and the package install neither npm nor pip in advance" {
-	printf '#!/bin/sh\necho 0\n' >tools/id
-	ln -s /bin/true tools/apt-get
-	ln -s /bin/false tools/dpkg-query
-	ln -s "$(command -v dirname)" "$(command -v env)" /bin/sh tools/
-	chmod +x tools/id
-	rm tools/npm
 	for target in duckdb slatedb deb; do
-		run -0 env PATH="$PWD/tools" "$SC_ROOT/examples/packaging/deps" "$target"
+		run -0 deps_with "$target"
 		[[ $output == 'deps: installing:'*curl* && $output != *npm* && $output != *python* ]]
 	done
+}
+
+@test "deps removes no package, and accepts any of libcurl's development packages" {
+	run -0 deps_with demo libcurl4-gnutls-dev
+	[[ $output == *' --no-remove '*' libjq-dev '* && $output != *libcurl* ]]
+	run -0 deps_with demo
+	[[ $output == *' libcurl4-openssl-dev '* ]]
 }
