@@ -1,107 +1,92 @@
 #!/bin/sh
-# A one-minute demo on a local feed: capture, log, fan out, resume, replay. `make demo` runs it. It uses the
-# programs in PATH, or else those in build/bin.
+# The whole pipeline on a local feed: record, serve, run a script, survive a kill, back up and replay. `make demo` runs it.
+# It uses the programs in PATH, or else those in build/bin.
+# shellcheck disable=SC2016 # `run` expands its commands
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)
-command -v sc-log >/dev/null || PATH=$here/../build/bin:$PATH
-command -v sc-log >/dev/null || {
+program=$(command -v sc-log || command -v "$here/../build/bin/sc-log") || {
 	echo "demo: sc-log is not in PATH or build/bin; run make first" >&2
 	exit 1
 }
+bin=$(cd "$(dirname "$program")" && pwd)
 work=$(mktemp -d "${TMPDIR:-/tmp}/sc-demo.XXXXXX")
-pids=
+feed='' server='' sub=''
 export no_proxy=127.0.0.1
 
 cleanup() {
 	trap - EXIT INT TERM
-	for pid in $pids; do
+	for pid in $feed $server $sub; do
 		kill "$pid" 2>/dev/null || :
 	done
-	for pid in $pids; do
-		wait "$pid" 2>/dev/null || :
-	done
+	wait
 	rm -rf "$work"
 }
 trap cleanup EXIT
 trap 'exit 130' INT TERM
+cd "$work"
 
-say() { printf '\n\033[1m%s\033[0m\n' "$*"; }
-[ -t 1 ] || say() { printf '\n%s\n' "$*"; }
-show() { printf '  $ %s\n' "$*"; }
+say() { printf '\n\033[1m# %s\033[0m\n' "$*"; }
+[ -t 1 ] || say() { printf '\n# %s\n' "$*"; }
+run() { printf '$ %s\n' "$1" && eval "$1"; }
+quote() { printf "'%s'" "$(printf %s "$1" | sed "s/'/'\\\\''/g")"; }
 
-# until the file holds something, for a minute at most
+# await FILE TEXT: for a minute at most
 await() {
 	n=0
-	until [ -s "$1" ]; do
+	until grep -qsF "$2" "$1"; do
 		n=$((n + 1))
 		if [ "$n" -gt 1200 ]; then
-			echo "demo: timed out waiting for $1" >&2
-			cat "$work"/*.err >&2 2>/dev/null || :
+			echo "demo: timed out waiting for '$2' in $1" >&2
+			tail ./*.log >&2
 			exit 1
 		fi
 		sleep 0.05
 	done
 }
 
-say "A simulated exchange feed, 20 trades a second"
-python3 "$here/feed.py" 0 20 >"$work/feed.url" 2>"$work/feed.err" &
-pids="$pids $!"
-await "$work/feed.url"
-feed=$(cat "$work/feed.url")
-echo "  $feed"
+# Two free ports in a row. The kernel assigns only higher ones, so nothing takes the server's while it is down.
+port=$(python3 -c 'import random, socket
+def is_free(port): return socket.socket().connect_ex(("127.0.0.1", port))
+print(next(port for port in random.sample(range(20000, 30000), 100) if is_free(port) and is_free(port + 1)))')
+capture="sc-capture ws://127.0.0.1:$port/ --send '{\"event\":\"bts:subscribe\"}' --log data/feed"
+serve="sc-serve data/feed --listen 127.0.0.1:$((port + 1)) 2>serve.log & server=\$!"
+url=ws://127.0.0.1:$((port + 1))/feed
+job="sc-sub $url --cursor job.cursor --start earliest --count 2 --payload"
+job="$job --filter .data.price --exec 'read -r price; echo \"row \$SC_OFFSET: \$price\"'"
 
-say "1. A log with a schema, and a capture that fills it"
-show "sc-log create trades --schema trades.schema.json"
-sc-log create "$work/trades" --schema "$here/trades.schema.json"
-show "sc-capture $feed --send '{\"event\":\"bts:subscribe\",…}' --map 'select(.event==\"trade\") | .data | {…}' | sc-log append --quiet trades"
-mkfifo "$work/rows"
-sc-capture "$feed" --send '{"event":"bts:subscribe","data":{"channel":"live_trades_btcusd"}}' \
-	--map 'select(.event=="trade") | .data | {event_ts:(.microtimestamp|tonumber),price,amount,side:.type}' \
-	>"$work/rows" 2>"$work/capture.err" &
-pids="$pids $!"
-sc-log append --quiet "$work/trades" <"$work/rows" 2>"$work/append.err" &
-pids="$pids $!"
+say "You can copy these commands into a shell, in an empty directory"
+run "export PATH=$(quote "$bin"):\"\$PATH\" examples=$(quote "$here")"
 
-say "2. A server that follows the log"
-show "sc-serve trades"
-sc-serve --listen 127.0.0.1:0 --ready-fd 3 "$work/trades" 3>"$work/ready" 2>"$work/serve.err" &
-server=$!
-pids="$pids $server"
-await "$work/ready"
-port=$(sed 's/.*"port":\([0-9]*\).*/\1/' "$work/ready")
-url=ws://127.0.0.1:$port/trades
-echo "  $url"
+say "1. Record ten messages from a simulated exchange"
+run "python3 \"\$examples/feed.py\" $port 20 >feed.log 2>&1 & feed=\$!"
+await feed.log ws://
+run "$capture --count 10"
 
-say "3. A subscriber with a cursor starts at the first row and follows the stream"
-show "sc-sub $url --cursor c --start earliest --count 5"
-sc-sub "$url" --cursor "$work/c" --start earliest --count 5 | sed 's/^/  /'
+say "2. Serve the log, and run a script for each trade"
+run "$serve"
+await serve.log listening
+run "$job"
 
-say "4. The same command resumes where it stopped (cursor: $(cat "$work/c"))"
-show "sc-sub $url --cursor c --start earliest --count 5"
-sc-sub "$url" --cursor "$work/c" --start earliest --count 5 | sed 's/^/  /'
+say "3. The cursor file lets the same command continue after those two"
+run "$job"
 
-say "5. Kill the server (kill -9) and restart it while a subscriber is connected: no row is missing"
-sc-sub "$url" --offset earliest --count 40 >"$work/live" 2>"$work/sub.err" &
-sub=$!
-pids="$pids $sub"
-await "$work/live"
-kill -9 "$server"
-wait "$server" 2>/dev/null || :
-sc-serve --listen "127.0.0.1:$port" --ready-fd 3 "$work/trades" 3>"$work/ready2" 2>>"$work/serve.err" &
-pids="$pids $!"
-await "$work/ready2"
-wait "$sub"
-echo "  $(wc -l <"$work/live") rows, offsets $(sed -n '1s/^\[\([0-9]*\),.*/\1/p' "$work/live") to $(sed -n '$s/^\[\([0-9]*\),.*/\1/p' "$work/live")"
+say "4. Kill the server under a subscriber, record ten more messages, and restart it: the subscriber gets all twenty"
+run "sc-sub $url --from 1 --count 20 >live.jsonl 2>sub.log & sub=\$!"
+await live.jsonl '[10,'
+run 'kill -9 $server'
+run "$capture --count 10"
+run "$serve"
+run 'wait $sub && wc -l live.jsonl'
+sub=''
 
-say "6. Replay: the subscriber's output matches the log, byte for byte"
-show "sc-log read trades --to 40"
-sc-log read "$work/trades" --to 40 >"$work/read"
-cmp "$work/live" "$work/read"
-tail -n 3 "$work/read" | sed 's/^/  /'
-echo "  identical"
+say "5. Seal the rows into a compressed segment, and back it up"
+run 'mkdir backup'
+run 'sc-seal data/feed --archive backup --force'
 
-say "7. Verify the log's checksums"
-show "sc-log verify trades"
-sc-log verify "$work/trades" | sed 's/^/  /'
+say "6. Replay two rows of the backup at their original pace, and compare all of it with what the subscriber got"
+run 'sc-catchup backup/feed --from 2 --to 3 --speed 1x'
+run 'sc-catchup -q backup/feed | cmp - live.jsonl && echo identical'
+run 'kill $feed $server'
+feed='' server=''
 
-say "Done. Removing $work. Continue with the guide, man/guide/README.md."
+say "Done. Continue with the guide, man/guide/README.md."

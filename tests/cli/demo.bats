@@ -1,0 +1,21 @@
+# What the demo prints is what it runs: its commands work in a new shell, also from a path that needs quotes.
+
+load ../lib/common
+
+setup() { sc_setup; }
+
+teardown() { [[ -z ${pid-} ]] || kill -KILL -- "-$pid" 2>/dev/null || :; }
+
+@test "the demo's commands can be copied" {
+	mkdir "Joe's \$ources" copy
+	cp "$SC_ROOT"/examples/{demo.sh,feed.py} Joe*/
+	Joe*/demo.sh >shown 3>&-
+	sed -n 's/^\$ //p' shown >commands
+	start copy env -i -C copy PATH=/usr/bin:/bin setsid bash -e ../commands
+	await copy
+	[[ ${ended-} -eq 0 ]]
+	for output in shown copy.out; do
+		[[ $(grep -E '^(row [0-9]+: [0-9.]+|20 live.jsonl|identical)$' $output | cut -c -5 | xargs) == 'row 2 row 3 row 4 row 5 20 li ident' ]]
+	done
+	ls copy/backup/feed/*.zst
+}
