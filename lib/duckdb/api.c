@@ -1,8 +1,12 @@
 /* duckdb/api.c: find and load libduckdb. */
 #include "duckdb/api.h"
 
+#include <errno.h>
 #include <limits.h>
 #include <pthread.h>
+#include <signal.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 #include "base/bytes.h"
 #include "dl/dl.h"
@@ -12,6 +16,37 @@
 struct sc_duckdb sc_duckdb;
 static struct sc_err failure;
 
+static bool lacks_avx2(void)
+{
+#ifdef __x86_64__
+	return !__builtin_cpu_supports("avx2");
+#else
+	return false;
+#endif
+}
+
+/*
+ * DuckDB 2.0's own build uses AVX2 already while it is loaded, but other builds do not need it.
+ * A child process finds out, because dlopen cannot be abandoned half way.
+ */
+static bool needs_newer_processor(const char *file)
+{
+	int status = 0;
+	pid_t child;
+
+	if (!lacks_avx2())
+		return false;
+	child = fork();
+	if (child == 0) {
+		(void)signal(SIGILL, _exit);
+		sc_dl_load(file, NULL, 0);
+		_exit(0);
+	}
+	while (child > 0 && waitpid(child, &status, 0) < 0 && errno == EINTR)
+		continue;
+	return WEXITSTATUS(status) == SIGILL;
+}
+
 static void load(void)
 {
 #define SYMBOL(result, name, ...) { "duckdb_" #name, &sc_duckdb.name },
@@ -20,8 +55,16 @@ static void load(void)
 							&sc_duckdb.pending_prepared_streaming };
 	char file[PATH_MAX];
 	bool given = sc_dl_find("SC_DUCKDB", LIBRARY, file);
-	const char *why = sc_dl_load(file, symbols, SC_COUNT(symbols));
+	const char *why;
 
+	if (needs_newer_processor(file)) {
+		sc_err_set(&failure, SC_E_CONFIG, "cannot load DuckDB",
+			   "it needs a processor with AVX2");
+		sc_err_next(&failure, "give a virtual machine the host's processor type, or set "
+				      "SC_DUCKDB to the file " LIBRARY " of DuckDB 1.5");
+		return;
+	}
+	why = sc_dl_load(file, symbols, SC_COUNT(symbols));
 	if (!why) {
 		if (sc_dl_load(file, &deprecated, 1))
 			sc_duckdb.pending_prepared_streaming = sc_duckdb.pending_prepared;

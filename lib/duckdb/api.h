@@ -3,7 +3,7 @@
  * distributed without its header. sc_duckdb.NAME is duckdb_NAME.
  *
  * Owns      the loaded library stays until the process ends.
- * Errors    SC_E_CONFIG: the library is missing, too old, or not DuckDB.
+ * Errors    SC_E_CONFIG: the library is missing, too old, not DuckDB, or for a newer processor.
  * Safety    any thread, after sc_duckdb_load has succeeded.
  * Source    duckdb.h of DuckDB 2.0; 1.5 has the same functions. To check their types:
  *           cc -Ilib -include duckdb.h -fsyntax-only lib/duckdb/api.h
