@@ -175,7 +175,10 @@ int sc_sql_fail(struct sc_sql *sql, const char *message, struct sc_err *err)
 			    "some keys differ only in case, so a column or alias '%s' must be "
 			    "written in exactly its own case",
 			    sql->keys->renamed->names[0]);
-	if (class && class->hint)
+	if (rc == SC_E_NOMEM && !*sc_db_temp_dir(sql->db))
+		sc_err_next(err, "it cannot spill to disk, so set TMPDIR to a writable directory, "
+				 "or raise --memory");
+	else if (class && class->hint)
 		sc_err_next(err, "%s", class->hint);
 	else if (sc_span_starts(line, SC_SPAN("Catalog Error: Table with name")))
 		suggest_views(sql->options, err);

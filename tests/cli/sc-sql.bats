@@ -124,6 +124,8 @@ for plain, nested in zip(rows, rows[3:]):
 @test "a sort larger than the memory limit spills" {
 	printf 'FROM range(500000) UNION ALL %.0s' {1..5} >q.sql
 	echo 'FROM range(500000) ORDER BY 1' >>q.sql
+	TMPDIR=$PWD/absent run -70 sc-sql t --memory 32M --file q.sql
+	[[ $output == *'set TMPDIR to a writable directory'* ]]
 	run -0 bash -o pipefail -c "sc-sql t --memory 32M --file q.sql | wc -l"
 	[[ $output -eq 3000000 ]]
 }

@@ -105,6 +105,23 @@ load ../lib/guide
 	"${sandbox[@]}" "${as_init[@]}" sh -s /usr/local/share/sc <"$SC_TESTS/package/dist-job.sh" 3>&-
 }
 
+@test "the image runs the guide's script for a service, and a sort that spills" {
+	unpack_image
+	tar -tvzf "layout/$(jq -r '.[0].Layers[0]' layout/manifest.json)" | grep -E '^drwxrwxrwt .*var/tmp/$'
+	seq -f '"%0250g"' 300000 | sc-log append -q --create home/big
+	script=$(guide print service-tasks.md 'Run a script as a service' | grep -oP -- '--exec "\K[^"]+')
+	"${sandbox[@]}" sc-log read big --count 300 --cursor job --exec-rows 100 --exec "$script"
+	[[ $(<home/job) -eq 300 && $(wc -l <home/billing.jsonl) -eq 300 ]]
+
+	query=(sc-sql big --memory 96M 'FROM log ORDER BY msg::VARCHAR DESC')
+	"${sandbox[@]}" --bind bundle/rootfs/var/tmp /var/tmp "${query[@]}" >sorted
+	[[ $(wc -l <sorted) -eq 300000 && $(head -n 1 sorted) == *0300000* ]]
+	# With a read-only root, it follows the error's advice.
+	run -70 "${sandbox[@]}" "${query[@]}"
+	[[ $output == *TMPDIR* ]]
+	"${sandbox[@]}" --setenv TMPDIR /data "${query[@]}" | cmp - sorted
+}
+
 @test "the image has one volume, which its user owns, and both formats of the file agree" {
 	unpack_image
 	jq -e '.User == "10001:10001" and .Volumes == {"/data": {}}' config.json
