@@ -219,8 +219,19 @@ hit_start_limit() { inside journalctl -u "$1" | grep 'Start request repeated too
 	check_quiet_failures
 	check_tarball_steps
 
+	for block in 1 2 3 4 5; do
+		follow 'Manage tokens and certificates' $block
+	done
 	follow 'Move the archive to S3'
 	wait_for inside sc-log check $log --max-unarchived 5s
+	get --cacert cert.pem -u ":$(<root/root/second.token)" https://sc.example.com:8765/metrics >metrics
+	[[ $(grep -c '_unusable 0$' metrics) -eq 2 ]]
+	run -22 get --cacert cert.pem https://sc.example.com:8765/metrics
+	[[ $output == *401* ]]
+	# The other sections assume a server without tokens or TLS.
+	sed -i -E 's/--(token-file|cert|key) [^ ]+ //g' root/etc/sc/serve
+	inside systemctl restart sc-serve
+
 	follow 'Move a log to another host'
 	offset=$(last_offset /var/lib/sc/.trades.old)
 	follow 'Move a log to another host' 2
@@ -234,11 +245,6 @@ hit_start_limit() { inside journalctl -u "$1" | grep 'Start request repeated too
 	wait_for eval '! metrics_have trades'
 	find root/var/lib/sc -mindepth 1 -name .trades.old -prune -o -print | diff /dev/null -
 	inside sh -ac '. /etc/sc/serve && sc-catchup s3://bucket/logs/trades' | cmp - rows
-	for block in 1 2 3 4 5; do
-		follow 'Manage tokens and certificates' $block
-	done
-	get --cacert cert.pem -u ":$(<root/root/second.token)" https://sc.example.com:8765/metrics >metrics
-	[[ $(grep -c '_unusable 0$' metrics) -eq 2 ]]
 	[[ $(not_followed) == $'Or install a tarball\nUpgrade' ]] # dist.bats runs the two tar commands
 	[[ -z $(inside systemctl list-units --failed --no-legend) ]]
 }
