@@ -1,4 +1,4 @@
-/* sc-capture: print the messages of a WebSocket or HTTP feed, one per line. */
+/* sc-capture: record or print the messages of a WebSocket or HTTP feed, one per line. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
@@ -775,7 +775,7 @@ static const struct sc_example examples[] = {
 
 static const int statuses[] = { 1, 65, 66, 69, 70, 73, 74, 75, 76, 77, 78, 79, 80, 0 };
 
-SC_PROGRAM("sc-capture", "print the messages of a WebSocket, server-sent events or JSON Lines feed",
+SC_PROGRAM("sc-capture", "record or print a WebSocket, server-sent events or JSON Lines feed",
 	   "Connects to URL (ws://, wss://, http://, https://, ws+unix:) and prints each message "
 	   "as one line: JSON byte for byte, anything else in a reversible wrapper. Reconnects "
 	   "with backoff, and can log in, send heartbeats and resume from a cursor. URL may be "

@@ -111,7 +111,7 @@ static const struct sc_opt options[] = {
 	{ .name = "contiguous",
 	  .kind = SC_OPT_FLAG,
 	  .into = offsetof(struct opts, contiguous),
-	  .help = "exit with status 76 at an offset gap instead of warning" },
+	  .help = "exit with status 76 at an offset gap instead of warning; also warn of outages" },
 	SC_EVENTS_OPTION(offsetof(struct opts, events), "connection and gap events"),
 	SC_CONSUMER_OPTIONS(struct opts, consumer),
 	{ .name = "cursor-uri",

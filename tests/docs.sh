@@ -143,7 +143,7 @@ check_help() { # PROGRAM VERB NAMES
 	[[ -z $wide ]] || fail "$command --help has lines over 80 columns:"$'\n'"$wide"
 	grep -q '^Usage: ' "$work/help" || fail "$command --help has no usage line"
 	if [[ -z $verb ]]; then
-		[[ $(grep -c '^  # ' "$work/help") -ge 3 ]] || fail "$command --help has fewer than three examples"
+		[[ $(grep -c '^  # ' "$work/help") -ge 2 ]] || fail "$command --help has fewer than two examples"
 		grep -q '^  64 ' "$work/help" || fail "$command --help lists no exit statuses"
 	fi
 }

@@ -124,6 +124,7 @@ static const struct sc_program program = {
 	.verb_count = sizeof(verbs) / sizeof(verbs[0]),
 	.examples = examples,
 	.statuses = statuses,
+	.monitor_verb = "check",
 };
 
 int main(int argc, char **argv)

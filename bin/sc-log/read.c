@@ -11,7 +11,7 @@
 	{ .name = "follow", .letter = 'f', .kind = SC_OPT_FLAG, .into = INTO(follow), \
 	  .help = "wait for new rows at the end of the log" }, \
 	{ .name = "contiguous", .kind = SC_OPT_FLAG, .into = INTO(contiguous), \
-	  .help = "exit with status 79 at an offset gap instead of warning" }, \
+	  .help = "exit with status 79 at an offset gap instead of warning; also warn of outages" }, \
 	{ .name = "archive", .letter = 'A', .kind = SC_OPT_TEXT, .arg = "DIR|URL", \
 	  .into = INTO(archive), .help = "read rows that are no longer in LOG from this archive" }, \
 	SC_OPT_GROUP("Output"), \

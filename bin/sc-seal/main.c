@@ -84,8 +84,8 @@ static const struct sc_opt options[] = {
 	  .kind = SC_OPT_TEXT,
 	  .arg = "DIR|URL",
 	  .into = INTO(round.archive),
-	  .help = "copy every segment to NAME in this directory, file:// or s3:// URL before "
-		  "retention may delete it" },
+	  .help = "back up sealed rows to this directory or s3:// URL, under the log's name; "
+		  "see --ship" },
 	{ .name = "keep-archive",
 	  .kind = SC_OPT_LIST,
 	  .arg = "DUR|SIZE",

@@ -80,6 +80,7 @@ struct sc_program {
 	bool first_meant;    /* where no verb is named, the first is meant: "sc-streams DIR" */
 	const char
 		*partial; /* what status 1 says here, where it is not that a part was done; NULL */
+	const char *monitor_verb; /* the subcommand that exits as a Nagios plugin does; NULL */
 };
 
 int sc_program_main(const struct sc_program *program, int argc, char **argv);
@@ -93,7 +94,7 @@ int sc_program_main(const struct sc_program *program, int argc, char **argv);
 						     PURPOSE, OPTIONS,  sizeof(OPTS), RUN }; \
 		static const struct sc_program program = { NAME,     PURPOSE, DESCRIPTION, \
 							   &verb,    1,       EXAMPLES, \
-							   STATUSES, false,   NULL }; \
+							   STATUSES, false,   NULL,        NULL }; \
 		return sc_program_main(&program, argc, argv); \
 	}
 

@@ -73,6 +73,9 @@ void sc_siblings_advise(const char *program, const char *verb, struct sc_err *er
 		return;
 	if (self == SUB && asks_to_follow(option, err->next[0] != '\0'))
 		sc_err_next(err, "sc-sub follows by default");
+	/* sc-sub would send the user of a local log back here. */
+	if (strcmp(option, "--filter") == 0)
+		sc_err_next(err, "here, select with --where, or pipe into jq");
 	owners = readers_with(option);
 	if (!owners)
 		return;

@@ -214,6 +214,8 @@ static void examples(FILE *out, const struct sc_program *program, const struct s
 	}
 }
 
+#define PARTIAL "partial success: some rows or messages were skipped or set aside"
+
 /* The texts in base/err.h belong to a released interface, so help rewords some of them here. */
 static const char *status_text(int status)
 {
@@ -221,7 +223,7 @@ static const char *status_text(int status)
 	case 0:
 		return "success";
 	case 1:
-		return "partial success: some rows or messages were skipped or set aside";
+		return PARTIAL;
 	case 64:
 		return "invalid command line";
 	case 65:
@@ -235,6 +237,15 @@ static const char *status_text(int status)
 	}
 }
 
+static bool has_exec(const struct sc_program *p)
+{
+	for (const struct sc_verb *v = p->verbs; v < p->verbs + p->verb_count; v++)
+		for (const struct sc_opt *o = v->options; o && o->name; o++)
+			if (strcmp(o->name, "exec") == 0)
+				return true;
+	return false;
+}
+
 void sc_usage_statuses(FILE *out, const struct sc_program *program,
 		       void (*print)(FILE *out, int status, const char *meaning))
 {
@@ -246,6 +257,8 @@ void sc_usage_statuses(FILE *out, const struct sc_program *program,
 			used |= *s == status;
 		if (status == 1 && program->partial)
 			meaning = program->partial;
+		else if (status == 1 && has_exec(program))
+			meaning = PARTIAL ", or --exec failed";
 		if (used)
 			print(out, status, meaning ? meaning : "");
 	}
@@ -434,8 +447,10 @@ void sc_usage_help(FILE *out, const struct sc_usage *u, int verb)
 	if (!v)
 		verbs(out, p);
 	options(out, v ? u->tables[verb] : p->first_meant ? u->tables[0] : u->common);
-	examples(out, p, v, SIZE_MAX);
-	if (v && v->name) {
+	examples(out, p, v, v || p->first_meant ? SIZE_MAX : 2); /* each subcommand has its own */
+	if (v && p->monitor_verb && strcmp(v->name, p->monitor_verb) == 0) {
+		fputs("\nExit status: 0 OK, 1 warning, 2 critical, 3 unknown.\n", out);
+	} else if (v && v->name) {
 		fprintf(out, "\nExit status: see '%s --help'.\n", p->name);
 	} else {
 		fputs("\nExit status:\n", out);

@@ -67,7 +67,7 @@ static inline bool sc_selection_is_from_earliest(const struct sc_selection *sele
 #define SC_WHERE_OPTION(opts, member) \
 	{ .name = "where", .letter = 'w', .kind = SC_OPT_TEXT, .arg = "JQ", \
 	  .into = SC_SELECTION_AT(opts, member, where), \
-	  .help = "print only rows for whose message this jq program returns neither false nor null" }
+	  .help = "print only rows whose message matches, as in '.price > 100'" }
 
 #define SC_UNIQUE_OPTIONS(opts, member) \
 	{ .name = "unique", .kind = SC_OPT_TEXT, .arg = "JQ", \

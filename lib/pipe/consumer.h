@@ -33,8 +33,8 @@ struct sc_consumer_options {
 		  "(default latest for sc-sub, otherwise earliest)" }, \
 	{ .name = "exec", .letter = 'e', .kind = SC_OPT_TEXT, .arg = "CMD", \
 	  .into = SC_CONSUMER_AT(opts, member, exec.command), \
-	  .help = "run the shell command CMD with all lines of each row as input; " \
-		  "success finishes the row" }, \
+	  .help = "run CMD for each row, with the row's lines as input; " \
+		  "the cursor moves if it succeeds" }, \
 	{ .name = "exec-rows", .kind = SC_OPT_NUMBER, .arg = "N", .standard = "1", .min = 1, \
 	  .max = SC_EXEC_ROWS_MAX, .into = SC_CONSUMER_AT(opts, member, exec.rows), \
 	  .seen = SC_CONSUMER_AT(opts, member, rows_given), \

@@ -87,7 +87,7 @@ build() { env -i PATH="$PATH" make -s -C "$SC_ROOT" OUT="$PWD/out" CPPFLAGS="-I$
 @test "make check stops at once in a path with a space" {
 	mkdir 'My Projects'
 	(cd "$SC_ROOT" && cp --parents -t "$OLDPWD/My Projects" Makefile lib/sc/libsc.mk examples/packaging/{version,dist/dist.mk} tests/check-machine.sh)
-	mkdir 'My Projects/bin'
+	mkdir 'My Projects'/{bin,tests/unit}
 	run -2 plainly make -s -C 'My Projects' check
 	[[ ${lines[0]} == 'cannot run the tests: they need a path without spaces'* && ${#lines[@]} -eq 2 ]]
 	mv 'My Projects' projects

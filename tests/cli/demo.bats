@@ -17,5 +17,5 @@ teardown() { [[ -z ${pid-} ]] || kill -KILL -- "-$pid" 2>/dev/null || :; }
 	for output in shown copy.out; do
 		[[ $(grep -E '^(row [0-9]+: [0-9.]+|20 live.jsonl|identical)$' $output | cut -c -5 | xargs) == 'row 2 row 3 row 4 row 5 20 li ident' ]]
 	done
-	ls copy/backup/feed/*.zst
+	[[ $(find copy/backup -name '*.zst') ]]
 }

@@ -568,3 +568,10 @@ hole() {
 	run -64 --separate-stderr sc-log read "file://$PWD/away/t"
 	[[ $stderr == *"sc-catchup file://$PWD/away/t" ]]
 }
+
+@test "help has two examples, and the statuses of --exec and of check" {
+	run -0 sc-log --help
+	[[ $(grep -c '^  # ' <<<"$output") -eq 2 && $(xargs -d '\n' <<<"$output" | tr -s ' ') == *'or --exec failed'* ]]
+	[[ $(sc-log check --help) == *'Exit status: 0 OK, 1 warning, 2 critical, 3 unknown.'* ]]
+	[[ $(sc-pub --help) != *--exec* ]]
+}
