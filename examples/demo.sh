@@ -10,12 +10,12 @@ program=$(command -v sc-log || command -v "$here/../build/bin/sc-log") || {
 }
 bin=$(cd "$(dirname "$program")" && pwd)
 work=$(mktemp -d "${TMPDIR:-/tmp}/sc-demo.XXXXXX")
-feed='' server='' sub=''
+feed='' capture='' server='' sub=''
 export no_proxy=127.0.0.1
 
 cleanup() {
 	trap - EXIT INT TERM
-	for pid in $feed $server $sub; do
+	for pid in $feed $capture $server $sub; do
 		kill "$pid" 2>/dev/null || :
 	done
 	wait
@@ -48,7 +48,6 @@ await() {
 port=$(python3 -c 'import random, socket
 def is_free(port): return socket.socket().connect_ex(("127.0.0.1", port))
 print(next(port for port in random.sample(range(20000, 30000), 100) if is_free(port) and is_free(port + 1)))')
-capture="sc-capture ws://127.0.0.1:$port/ --send '{\"event\":\"bts:subscribe\"}' --log data/feed"
 serve="sc-serve data/feed --listen 127.0.0.1:$((port + 1)) 2>serve.log & server=\$!"
 url=ws://127.0.0.1:$((port + 1))/feed
 job="sc-sub $url --cursor job.cursor --start earliest --count 2 --payload"
@@ -57,12 +56,13 @@ job="$job --filter .data.price --exec 'read -r price; echo \"row \$SC_OFFSET: \$
 say "You can copy these commands into a shell, in an empty directory"
 run "export PATH=$(quote "$bin"):\"\$PATH\" examples=$(quote "$here")"
 
-say "1. Record ten messages from a simulated exchange"
+say "1. Record 100 messages from a simulated exchange, which takes five seconds"
 run "python3 \"\$examples/feed.py\" $port 20 >feed.log 2>&1 & feed=\$!"
 await feed.log ws://
-run "$capture --count 10"
+run 'sc-log create data/feed'
+run "sc-capture ws://127.0.0.1:$port/ --send '{\"event\":\"bts:subscribe\"}' --log data/feed --count 100 & capture=\$!"
 
-say "2. Serve the log, and run a script for each trade"
+say "2. Meanwhile, serve the log, and run a script for each trade"
 run "$serve"
 await serve.log listening
 run "$job"
@@ -70,14 +70,14 @@ run "$job"
 say "3. The cursor file lets the same command continue after those two"
 run "$job"
 
-say "4. Kill the server under a subscriber, record ten more messages, and restart it: the subscriber gets all twenty"
-run "sc-sub $url --from 1 --count 20 >live.jsonl 2>sub.log & sub=\$!"
-await live.jsonl '[10,'
-run 'kill -9 $server'
-run "$capture --count 10"
+say "4. Kill the server under a subscriber, and restart it: the subscriber gets every row"
+run "sc-sub $url --from 1 --count 100 >live.jsonl 2>sub.log & sub=\$!"
+await live.jsonl '[1,'
+run 'kill -9 $server; wait $server || echo "killed, with status $?"'
 run "$serve"
-run 'wait $sub && wc -l live.jsonl'
-sub=''
+await live.jsonl '[100,'
+run 'wait $capture && wait $sub && wc -l live.jsonl'
+capture='' sub=''
 
 say "5. Seal the rows into a compressed segment, and back it up"
 run 'mkdir backup'
@@ -85,7 +85,7 @@ run 'sc-seal data/feed --archive backup --force'
 
 say "6. Replay two rows of the backup at their original pace, and compare all of it with what the subscriber got"
 run 'sc-catchup backup/feed --from 2 --to 3 --speed 1x'
-run 'sc-catchup -q backup/feed | cmp - live.jsonl && echo identical'
+run 'sc-catchup backup/feed | cmp - live.jsonl && echo identical'
 run 'kill $feed $server'
 feed='' server=''
 
