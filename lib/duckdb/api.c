@@ -36,6 +36,7 @@ static bool needs_newer_processor(const char *file)
 
 	if (!lacks_avx2())
 		return false;
+	(void)signal(SIGCHLD, SIG_DFL); /* if it was ignored, the child would leave no status */
 	child = fork();
 	if (child == 0) {
 		(void)signal(SIGILL, _exit);

@@ -46,6 +46,7 @@ teardown() { sc_teardown; }
 	sc-log append -q --create t <<<'{"n":1}'
 	run -78 sc-sql t 'SELECT count(*) n FROM log'
 	[[ $output == *AVX2*"host's processor type"*'DuckDB 1.5' ]]
+	run -78 env --ignore-signal=CHLD qemu-x86_64-static -cpu "$CPU" "$SC_BUILD/bin/sc-sql" t 'FROM log'
 	[[ $(CPU=max sc-sql t 'SELECT count(*) n FROM log') == '{"n":1}' ]]
 }
 
