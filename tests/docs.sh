@@ -129,7 +129,7 @@ check_statuses() { # PROGRAM PAGE
 
 # Every option of the table is in --help, which is for 80 columns and has its examples and statuses.
 check_help() { # PROGRAM VERB NAMES
-	local program=$1 verb=$2 name wide
+	local program=$1 verb=$2 name wide examples
 	local command="$program${verb:+ $verb}"
 
 	if ! "$build/bin/$program" ${verb:+"$verb"} --help >"$work/help" 2>"$work/err" || [[ -s $work/err ]]; then
@@ -143,7 +143,8 @@ check_help() { # PROGRAM VERB NAMES
 	[[ -z $wide ]] || fail "$command --help has lines over 80 columns:"$'\n'"$wide"
 	grep -q '^Usage: ' "$work/help" || fail "$command --help has no usage line"
 	if [[ -z $verb ]]; then
-		[[ $(grep -c '^  # ' "$work/help") -ge 2 ]] || fail "$command --help has fewer than two examples"
+		grep -q '^Subcommands:' "$work/help" && examples=2 || examples=3 # each subcommand has its own
+		[[ $(grep -c '^  # ' "$work/help") -ge $examples ]] || fail "$command --help has fewer than $examples examples"
 		grep -q '^  64 ' "$work/help" || fail "$command --help lists no exit statuses"
 	fi
 }
