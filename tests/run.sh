@@ -38,6 +38,7 @@
 # output of what failed is shown; the last line sums up. A file's CPU time covers the processes that it waited for.
 set -u
 shopt -s globstar extglob
+export LC_ALL=C.UTF-8 # for the decimal point in times
 
 root=$(cd "$(dirname "$0")/.." && pwd)
 cd "$root" || exit 70

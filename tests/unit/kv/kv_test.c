@@ -503,8 +503,6 @@ TEST(kv_a_process_of_our_number_in_another_container)
 	pid_t first;
 	char c = 1;
 
-	if (getuid() != 0)
-		return; /* cannot make containers */
 	fresh();
 	CHECK(pipe(pipes) == 0 && pipe(pipes + 2) == 0);
 	first = in_container(holds, pipes);
@@ -521,4 +519,5 @@ TEST(kv_a_process_of_our_number_in_another_container)
 		if (i != 1)
 			close(pipes[i]);
 	gone();
+	SKIP_UNLESS(WEXITSTATUS(first_status) != 77); /* cannot make containers */
 }

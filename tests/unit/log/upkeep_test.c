@@ -488,8 +488,7 @@ TEST(read_only_user)
 {
 	struct sc_log *log;
 
-	if (getuid() != 0)
-		return; /* cannot become another user */
+	SKIP_UNLESS(getuid() == 0); /* to become another user */
 	log = filled(4 << 10, 300);
 	chmod(log_dir, 0755);
 	sc_log_close(log);
