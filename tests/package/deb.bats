@@ -219,6 +219,7 @@ hit_start_limit() { inside journalctl -u "$1" | grep 'Start request repeated too
 	check_quiet_failures
 	check_tarball_steps
 
+	inside systemctl stop sc-sub@billing # it has no token
 	for block in 1 2 3 4 5; do
 		follow 'Manage tokens and certificates' $block
 	done
@@ -230,7 +231,7 @@ hit_start_limit() { inside journalctl -u "$1" | grep 'Start request repeated too
 	[[ $output == *401* ]]
 	# The other sections assume a server without tokens or TLS.
 	sed -i -E 's/--(token-file|cert|key) [^ ]+ //g' root/etc/sc/serve
-	inside systemctl restart sc-serve
+	inside systemctl restart sc-serve sc-sub@billing
 
 	follow 'Move a log to another host'
 	offset=$(last_offset /var/lib/sc/.trades.old)
