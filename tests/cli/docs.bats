@@ -101,7 +101,7 @@ regenerate() {
 			[[ $flag == --no-* ]] && flag=--${flag#--no-}
 			[[ $flag == @(--name|--unbuffered|--profile|--icsv|--ojsonl|--cflags|--libs|--static|--now|--address|--port) ]] && continue # a placeholder; flags of jq, aws, mlr, pkg-config, systemctl and websocketd
 			[[ $flag == @(--python|--obscure|--include|--exclude|--delete-after|--pager|--tail|--after-cursor|--strip-components) ]] && continue # of protoc, rclone, journalctl and tar
-			[[ $flag == @(--foreground|--block-signal) ]] && continue # of timeout and env
+			[[ $flag == @(--foreground|--block-signal|--rm) ]] && continue # of timeout, env and docker
 			grep -qx -- "$flag" all.flags || echo "$name: $flag"
 		done >found
 		[[ -s found ]] && { cat found; bad=1; }
