@@ -40,7 +40,7 @@ build() { env -i PATH="$PATH" make -s -C "$SC_ROOT" OUT="$PWD/out" CPPFLAGS="-I$
 @test "all missing libraries are named before anything is compiled, and installing them is enough" {
 	hide jq.h lmdb.h xxhash.h
 	run -2 build -j2
-	[[ ${lines[0]} == 'cannot build sc: missing libraries: jq, LMDB, xxHash; install '* ]]
+	[[ ${lines[0]} == 'cannot build sc: missing libraries: jq, LMDB, xxHash; install '*'make demo'* ]]
 	[[ -z $(find . -name '*.o') ]]
 	rm hidden/*
 	build "$PWD/out/obj/lib/base/err.o"
