@@ -114,7 +114,9 @@ static bool stat_model(const char *model, struct stat *st)
 	placed_by = st->st_uid;
 	if (S_ISLNK(st->st_mode) && stat(model, st) < 0)
 		return false;
-	return (placed_by == 0 || placed_by == st->st_uid) && !(st->st_mode & S_ISVTX);
+	if (st->st_mode & S_ISVTX)
+		return false;
+	return placed_by == 0 || placed_by == geteuid() || placed_by == st->st_uid;
 }
 
 /* Decide where the entry goes and which owner, group and mode it gets. */

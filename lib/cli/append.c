@@ -38,10 +38,11 @@ static bool read_back(int fd, char *ret_data, size_t len, off_t at)
 	return got == len;
 }
 
-void sc_append_watch(int fd)
+bool sc_append_watch(int fd)
 {
 	if (fd == STDOUT_FILENO && file_size(fd) >= 0 && sc_file_is_named(fd))
 		stdout_had_name = true;
+	return fd == STDOUT_FILENO && stdout_had_name;
 }
 
 bool sc_append_is_lost(int fd)

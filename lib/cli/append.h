@@ -12,8 +12,8 @@
 #include "base/bytes.h"
 #include "base/err.h"
 
-/* If FD is standard output and a file that has a name, sc_append_is_lost checks it from now on. */
-void sc_append_watch(int fd);
+/* Whether FD is standard output and a file that has a name. sc_append_is_lost then checks it. */
+bool sc_append_watch(int fd);
 /* After a write: whether that file has been deleted since, which is reported once. */
 bool sc_append_is_lost(int fd);
 

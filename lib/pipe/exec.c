@@ -157,6 +157,16 @@ bool sc_exec_idle(const struct sc_exec *e)
 	return e->count == 0;
 }
 
+bool sc_exec_is_due(const struct sc_exec *e)
+{
+	return e->count && !e->child && !e->is_halted && !sc_timer_runs(e->backoff);
+}
+
+uint64_t sc_exec_run_offset(const struct sc_exec *e)
+{
+	return e->run_first;
+}
+
 uint64_t sc_exec_pending(const struct sc_exec *e)
 {
 	uint64_t rows = 0;
@@ -443,7 +453,7 @@ int sc_exec_flush(struct sc_exec *e, struct sc_err *err)
 					    .detached = e->o.timeout_ms > 0 };
 	int rc;
 
-	if (e->child || e->is_halted || e->count == 0 || sc_timer_runs(e->backoff))
+	if (!sc_exec_is_due(e))
 		return 0;
 	choose_run(e);
 	if (e->run_last) {

@@ -58,6 +58,8 @@ int sc_exec_flush(struct sc_exec *exec, struct sc_err *err); /* starts a run if 
 void sc_exec_halt(struct sc_exec *exec);                     /* no further run starts */
 bool sc_exec_full(const struct sc_exec *exec);
 bool sc_exec_idle(const struct sc_exec *exec);
+bool sc_exec_is_due(const struct sc_exec *exec); /* sc_exec_flush would start a run */
+uint64_t sc_exec_run_offset(const struct sc_exec *exec); /* the first of the last run, or 0 */
 uint64_t sc_exec_pending(const struct sc_exec *exec); /* rows that no run has finished */
 uint64_t sc_exec_done(const struct sc_exec *exec);
 uint64_t sc_exec_set_aside(const struct sc_exec *exec); /* rows; EXEC may be NULL */

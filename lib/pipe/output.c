@@ -419,6 +419,11 @@ bool sc_output_all_taken(const struct sc_output *o)
 	return sc_output_empty(o) && (o->kind == FILE_ || taken_position(o) == o->position);
 }
 
+bool sc_output_has_lost(const struct sc_output *o)
+{
+	return o->kept < o->position;
+}
+
 void sc_output_finish(struct sc_output *o)
 {
 	o->finishing = true;

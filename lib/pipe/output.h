@@ -65,6 +65,7 @@ uint64_t sc_output_taken(struct sc_output *output);
 void sc_output_count_exactly(struct sc_output *output);
 /* Everything is out, and nothing of it waits for the reader. */
 bool sc_output_all_taken(const struct sc_output *output);
+bool sc_output_has_lost(const struct sc_output *output); /* lines went to a deleted file */
 /* No more lines come: the last one counts as soon as it was taken. */
 void sc_output_finish(struct sc_output *output);
 /* Make a regular file's lines count: fdatasync. Nothing to do for the others. */

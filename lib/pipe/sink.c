@@ -3,27 +3,22 @@
 
 #include <errno.h>
 #include <stdlib.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "base/file.h"
-#include "base/sync.h"
-#include "cli/append.h"
 #include "pipe/acks.h"
+#include "pipe/cursor.h"
 #include "pipe/exec.h"
 #include "pipe/output.h"
+#include "pipe/printed.h"
 
 struct sc_sink {
 	struct sc_sink_options o;
 	struct sc_output *output; /* NULL with exec */
 	struct sc_watch *out_watch;
-	struct sc_exec *exec; /* NULL without */
-	struct sc_acks *acks; /* NULL without ack_fd */
-	struct stat synced;   /* the output of exec, when it was last synced */
-	bool has_synced;
-	struct stat seen;    /* the same after its last run */
-	bool prints_in_vain; /* it grew after it was deleted */
-	uint64_t kept;       /* the last row that was finished before that */
+	struct sc_exec *exec;      /* NULL without */
+	struct sc_acks *acks;      /* NULL without ack_fd */
+	struct sc_printed printed; /* by exec */
+	uint64_t kept;             /* the last row that was finished before its lines were lost */
 	bool was_full;
 	bool has_failed;
 	struct sc_err error;
@@ -80,26 +75,23 @@ static void on_output(void *arg, int events)
 	tell_room(s);
 }
 
-/* A file that also gets the errors is the job's log, whose rotation must not repeat finished rows. */
-static bool is_error_log(const struct stat *output)
+static int flush_exec(struct sc_sink *s, struct sc_err *err)
 {
-	struct stat errors;
-
-	return fstat(STDERR_FILENO, &errors) == 0 && errors.st_dev == output->st_dev &&
-	       errors.st_ino == output->st_ino;
+	if (sc_exec_is_due(s->exec) && !s->printed.is_lost) {
+		s->kept = sc_exec_done(s->exec);
+		sc_printed_begin(&s->printed);
+	}
+	return sc_exec_flush(s->exec, err);
 }
 
-static void check_exec_output(struct sc_sink *s)
+/* A job that began at an explicit offset may have no cursor file yet. */
+static uint64_t restart_offset(const struct sc_sink *s)
 {
-	struct stat st;
+	uint64_t saved;
 
-	if (s->prints_in_vain || fstat(s->o.fd, &st) < 0)
-		return;
-	s->prints_in_vain = st.st_size != s->seen.st_size && !is_error_log(&st) &&
-			    sc_append_is_lost(s->o.fd);
-	s->seen = st;
-	if (!s->prints_in_vain)
-		s->kept = sc_exec_done(s->exec);
+	return s->o.exec.cursor && sc_cursor_value(s->o.exec.cursor, &saved)
+		       ? saved + 1
+		       : sc_exec_run_offset(s->exec);
 }
 
 /* The cursor moves before the next command starts. */
@@ -108,14 +100,14 @@ static void on_exec_ended(void *arg, const struct sc_err *failure)
 	struct sc_sink *s = arg;
 	struct sc_err err;
 
+	sc_printed_check(&s->printed, restart_offset(s));
 	if (failure) {
 		fail(s, failure);
 		return;
 	}
-	check_exec_output(s);
 	if (s->o.moved)
 		s->o.moved(s->o.arg);
-	if (sc_exec_flush(s->exec, &err) < 0)
+	if (flush_exec(s, &err) < 0)
 		fail(s, &err);
 	else
 		tell_room(s);
@@ -141,8 +133,7 @@ int sc_sink_new(struct sc_loop *loop, const struct sc_sink_options *options,
 		return sc_err_nomem(err, "cannot set up delivery");
 	s->o = *options;
 	if (options->exec.command) {
-		sc_append_watch(options->fd);
-		(void)fstat(options->fd, &s->seen);
+		sc_printed_init(&s->printed, options->fd, options->name, options->exec.cursor);
 		rc = sc_exec_new(loop, &options->exec, options->events, on_exec_ended, s, &s->exec,
 				 err);
 	} else {
@@ -241,7 +232,7 @@ int sc_sink_flush(struct sc_sink *s, struct sc_err *err)
 			*err = s->error;
 		return s->error.code;
 	}
-	rc = s->exec ? sc_exec_flush(s->exec, err) : flush_output(s, err);
+	rc = s->exec ? flush_exec(s, err) : flush_output(s, err);
 	if (rc == 0 && s->was_full && !sc_sink_full(s))
 		s->was_full = false; /* the caller sees for itself that there is room */
 	return rc;
@@ -278,7 +269,12 @@ uint64_t sc_sink_done(struct sc_sink *s)
 
 	if (s->acks) /* an acknowledgement says more than a line that was taken */
 		return sc_acks_done(s->acks);
-	return s->prints_in_vain ? s->kept : done;
+	return s->printed.is_lost ? s->kept : done;
+}
+
+bool sc_sink_has_lost(const struct sc_sink *s)
+{
+	return s->exec ? s->printed.is_lost : !s->acks && sc_output_has_lost(s->output);
 }
 
 uint64_t sc_sink_undelivered(const struct sc_sink *s)
@@ -299,24 +295,9 @@ bool sc_sink_idle(struct sc_sink *s)
 	return !s->acks || sc_acks_idle(s->acks);
 }
 
-/* The command inherits our output, so what it prints to a file is its work on the rows. */
-static int settle_exec(struct sc_sink *s, struct sc_err *err)
-{
-	struct stat st;
-
-	if (fstat(s->o.fd, &st) < 0 || !S_ISREG(st.st_mode) || !st.st_size ||
-	    sc_stat_same(&st, &s->synced))
-		return 0;
-	s->synced = st;
-	if (sc_sync_output(s->o.fd, &s->has_synced) == 0)
-		return 0;
-	sc_err_sys(err, SC_E_IO, errno, "cannot write to");
-	return sc_err_on(err, "output", s->o.name);
-}
-
 static int settle(struct sc_sink *s, struct sc_err *err)
 {
-	return s->exec ? settle_exec(s, err) : sc_output_settle(s->output, err);
+	return s->exec ? sc_printed_sync(&s->printed, err) : sc_output_settle(s->output, err);
 }
 
 int sc_sink_settle(struct sc_sink *s, struct sc_err *err)

@@ -65,6 +65,8 @@ struct sc_exec *sc_sink_exec(struct sc_sink *sink);     /* NULL without */
 
 /* The last offset that the consumer has finished; 0 = none. Never sinks. */
 uint64_t sc_sink_done(struct sc_sink *sink);
+/* Whether lines went to a deleted file, so that even an idle sink has not finished them. */
+bool sc_sink_has_lost(const struct sc_sink *sink);
 /* Lines that were put and not wholly written; with exec, rows that are not finished. */
 uint64_t sc_sink_undelivered(const struct sc_sink *sink);
 /* No more lines come: the last one is finished once it was taken (pipe/output.h). */

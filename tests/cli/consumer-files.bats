@@ -43,6 +43,24 @@ is_reported() { grep -q 'standard output was deleted' "$1.err"; }
 	same <(zcat job.out.gz && sc-log read t --cursor c) <(sc-log read t)
 }
 
+@test "so do those of sc-sub, while rows that a filter drops count as finished" {
+	finished() { sc-log info --json t | jq -e --arg name "$1" ".consumers[] | select(.name == \$name) | .lag_rows == $2"; }
+	serve server t
+	start job sc-sub "$url/t" --start earliest --cursor c --name job
+	start linked sc-sub "$url/t" --start earliest --cursor d --name linked --exec cat
+	start sparse sc-sub "$url/t" --start earliest --cursor e --name sparse --filter 'select(. == 1)'
+	for name in job linked sparse; do wait_for finished "$name" 0; done
+	rm job.out sparse.out
+	ln -sf elsewhere linked.out
+	seq 4 100 | sc-log append -q t
+	wait_for is_reported job
+	wait_for is_reported linked
+	for name in job linked; do stop "$name"; done
+	wait_for finished sparse 0
+	finished job 97
+	finished linked 97
+}
+
 @test "a deleted file stops no cursor if it is the job's log, gets no output, or never had a name" {
 	sc-log read t --cursor c --exec 'rm -f out; cat' >>out 2>&1
 	cursor_is 3

@@ -6,6 +6,7 @@ Method  The guide's recipes run on an ext4 image, which is then shut down withou
 """
 
 import contextlib
+import itertools
 import os
 import subprocess
 import sys
@@ -125,6 +126,20 @@ def the_redirected_output_of_each_reader(folder):
         disk.cut()
         disk.expect(f"{n}.cursor", ["3"])
         disk.expect(f"{n}.out", LINES)
+
+
+@lab.test
+def the_output_of_a_command_after_two_rotations(folder):
+    disk = Disk(folder)
+    for n, (create, errors, work) in enumerate(itertools.product(("create", "nocreate"), ("", "2>&1"), ("cat", "tee -a work; sync work ."))):
+        disk.shell(f"""umask 022; mkdir {n}; cd {n}; PATH=$PATH:/usr/sbin
+            printf '%s\\n' "$PWD/out {{" 'rotate 2' {create} compress '}}' >conf
+            sc-log read -q ../data/trades --cursor c --exec '[ $SC_OFFSET = 1 ] || logrotate -f -s state conf; {work}' >>out {errors}""")
+        disk.cut()
+        disk.expect(f"{n}/c", ["3"])
+        disk.expect(f"{n}/work", [] if work == "cat" else LINES)
+        disk.shell(f"cd {n}; zcat -f out.2.gz out.1.gz out >all")
+        disk.expect(f"{n}/all", LINES)
 
 
 @lab.test

@@ -13,7 +13,8 @@ sys.path.insert(0, os.path.join(os.path.dirname(__file__), "..", "books"))
 from lab import Program, environment, good, read_ready, small_disk, until
 from recorders import outage_line
 
-Case = collections.namedtuple("Case", "reader tier where unique count filter outages sink fault")
+Case = collections.namedtuple("Case", "reader tier where unique count filter outages sink fault notes joined",
+                              defaults=(False, False))
 READERS = {"read": "sc-log read src --follow", "tail": "sc-log tail src --follow", "catchup": "sc-catchup src"}
 FILTERS = {"no": None, "none": "select(.n % 3 > 0) | {n, pad}", "one": "{n, pad}", "several": ".data[]"}
 SCRIPTS = ("pipe", "exec", "exec-rows", "ack-fd")
@@ -58,14 +59,18 @@ class Job:
 
     def __init__(self, folder, case, rng):
         self.folder, self.case, self.rng = Path(folder), case, rng
-        self.disk = Path(small_disk(folder)) if case.fault == "full" else self.folder / "disk"
+        self.disk = Path(small_disk(folder)) if case.fault.endswith("full") else self.folder / "disk"
         self.disk.mkdir(exist_ok=True)
-        self.out = (self.disk if case.sink == "file" else self.folder) / "out"
+        self.disk.chmod(0o755)  # logrotate refuses a directory that others can write
+        # With `notes`, the command's work is elsewhere, and it also prints each line. With `joined`, errors go there too.
+        self.stdout = (self.disk if case.sink == "file" or case.fault == "rotate-full" else self.folder) / "out"
+        self.out = self.folder / "work" if case.notes else self.stdout
         self.source, self.copy = self.folder / "src", self.disk / "copy"
         self.has_cursor = case.sink not in WRITERS and case.reader != "tail"
         self.servers, self.processes = {}, []
         self.count, self.errors, self.errors_fd = None, "", None
         self.out.touch()
+        self.stdout.touch()
         (self.folder / "script").write_text(SCRIPT)
         (self.folder / "archive").mkdir()
         good("sc-log", "append", "--create", self.source)
@@ -114,7 +119,7 @@ class Job:
             return argv + [f"--lines=+{start}" if case.reader == "tail" else f"--start={start}"]
         argv += ["--cursor", "disk/cursor", "--start", "earliest"]
         if case.sink.startswith("exec"):
-            argv += ["--exec", """sh script 'echo "$line"'"""]
+            argv += ["--exec", """sh script 'echo "$line"%s'""" % (" | tee -a work" * case.notes)]
         return argv + {"exec-rows": ["--exec-rows", str(BATCH_ROWS)], "ack-fd": ["--ack-fd", "0"]}.get(case.sink, [])
 
     def consumer_command(self):
@@ -127,13 +132,14 @@ class Job:
 
     def start(self):
         rows, acks, errors = os.pipe(), os.pipe(), os.pipe()
-        out = os.open(self.out, os.O_WRONLY | os.O_APPEND)
+        out = os.open(self.stdout, os.O_WRONLY | os.O_APPEND)
         consumer = self.consumer_command()
         commands = [(self.reader_command(), acks[0], rows[1] if consumer else out)]
         if consumer:
             commands.append((consumer, rows[0], acks[1] if self.case.sink == "ack-fd" else out))
-        self.processes = [subprocess.Popen(argv, stdin=stdin, stdout=stdout, stderr=errors[1], cwd=self.folder,
-                                           env=environment()) for argv, stdin, stdout in commands]
+        self.processes = [subprocess.Popen(argv, stdin=stdin, stdout=stdout, stderr=out if self.case.joined else errors[1],
+                                           pass_fds=[errors[1]], cwd=self.folder, env=environment())
+                          for argv, stdin, stdout in commands]
         for fd in (*rows, *acks, errors[1], out):
             os.close(fd)
         self.errors_fd = errors[0]
@@ -167,13 +173,23 @@ class Job:
         if self.case.sink in WRITERS:
             lines = good("sc-log", "read", *["--outages"] * self.case.outages, self.copy).out.decode().splitlines()
             return [f"[{json.loads(line)[1]['n']},{line.partition(',')[2]}" if line.startswith("[") else line for line in lines]
-        rotated = self.out.with_name("out.1.gz")
-        data = (gzip.decompress(rotated.read_bytes()) if rotated.exists() else b"") + self.out.read_bytes()
-        return data.decode().split("\n")[:-1]
+        return self.out.read_text().split("\n")[:-1] if self.case.notes else self.printed()
+
+    def printed(self):
+        """Of all generations of the file. A new one repeats the lines of the command that ran during the rotation."""
+        older = [gzip.decompress(path.read_bytes()) for path in sorted(self.stdout.parent.glob("out.?.gz"), reverse=True)]
+        lines = []
+        for data in (*older, self.stdout.read_bytes()):
+            part = [line for line in data.decode().split("\n")[:-1] if not (self.case.joined and line.startswith("sc-"))]
+            repeated = next((n for n in range(1, len(part) + 1) if lines[-n:] == part[:n]), 0) * self.case.sink.startswith("exec")
+            rows = {line.partition(",")[0] for line in part[:repeated]}
+            assert len(rows) <= (BATCH_ROWS if self.case.sink == "exec-rows" else 1), f"a rotation repeated {rows}"
+            lines += part[repeated:]
+        return lines
 
     def rotate(self):
         config = self.folder / "logrotate.conf"
-        config.write_text(f"{self.out} {{\nrotate 1\ncreate\ncompress\n}}\n")
+        config.write_text(f"{self.stdout} {{\nrotate 2\ncreate\ncompress\n}}\n")
         subprocess.run(["logrotate", "--force", "--state", self.folder / "logrotate.state", config], check=True,
                        env={"PATH": os.environ["PATH"] + ":/usr/sbin"})
 

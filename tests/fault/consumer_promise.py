@@ -4,6 +4,7 @@ Goal    Lines arrive in order, repeats stay within the bounds of sc-sub(1), DELI
 Method  Each seed of SC_CONSUMER_SEEDS draws cases until every accepted pair of CHOICES has met. A case stores half of
         its rows, starts the job, and causes the fault while a script is at a random line, or else as the other half is
         sent. A job that ends is started again. jq computes the expected lines from the messages that were sent.
+        Each seed also rotates the output of every kind of --exec job in each way.
         Arguments select the cases whose names contain them.
 """
 
@@ -25,7 +26,9 @@ from lab import Skip, check, fill, remove, until
 CHOICES = Case(reader=("read", "tail", "catchup", "sub"), tier=("journal", "segments", "archive"), where=(False, True),
                unique=(False, True), count=(False, True), filter=tuple(FILTERS), outages=(False, True),
                sink=("file", *SCRIPTS, *WRITERS),
-               fault=("none", "stop", "kill-reader", "kill-consumer", "restart", "full", "rotate"))
+               fault=("none", "stop", "kill-reader", "kill-consumer", "restart", "full", "rotate"),
+               notes=(False,), joined=(False,))
+ROTATIONS = ("rotate", "rotate-twice", "rotate-full")
 HALF_ROWS = 40
 PARALLEL_CASES = 6  # they mostly wait for cursors, which move once a second
 DELETED = "standard output was deleted"
@@ -64,6 +67,9 @@ def draw_cases(seed):
         best = max(rng.choices(candidates, k=20), key=lambda case: len(pairs_of(case) & missing))
         missing -= pairs_of(best)
         yield best
+    for sink, fault, notes, joined in itertools.product(("exec", "exec-rows"), ROTATIONS, (False, True), (False, True)):
+        case = rng.choice([case for case in usable if case.sink == sink and case.fault == "rotate"])
+        yield case._replace(fault=fault, notes=notes, joined=joined, outages=case.outages and not notes)
 
 
 def draw_messages(rng):
@@ -134,7 +140,7 @@ class Trial:
 
     def check_run(self):
         statuses, lines = self.job.statuses(), self.job.received()[self.seen:]
-        is_full = self.case.fault == "full" and 74 in statuses
+        is_full = self.case.fault.endswith("full") and 74 in statuses
         has_failed, self.is_disturbed = self.is_disturbed or is_full, False
         self.full_runs += is_full
         check(has_failed or not any(statuses), "a run ended with", statuses)
@@ -243,10 +249,33 @@ class Trial:
         self.job.rotate()
         self.send_rest()
         self.job.open_gate()
-        if self.case.sink in ("file", "exec", "exec-rows"):
+        if self.case.sink == "file":
             until(lambda: self.job.has_ended() or DELETED in self.job.errors, "the deletion is reported")
             check(DELETED in self.job.errors, "the deletion is not reported")
             self.end_reader(signal.SIGTERM)
+
+    def on_rotate_twice(self):
+        job = self.job
+        job.rotate()
+        job.open_gate()
+        self.await_cursor(offset(self.first_half()[-1]))
+        (job.folder / "waiting").unlink()
+        (job.folder / "gate").write_text(job.rng.choice(self.expected[len(self.first_half()):]) + "\n")
+        self.send_rest()
+        self.run_until(lambda: job.number_in("waiting"), "the script reaches its second gate")
+        job.rotate()
+
+    def on_rotate_full(self):
+        """The deleted file has space for the command's lines, but the new one has none."""
+        subprocess.run(["fallocate", "--keep-size", "--length", "1M", self.job.stdout], check=True)
+        self.job.rotate()
+        ballast = fill(self.job.disk)
+        self.send_rest()
+        self.job.open_gate()
+        until(self.job.has_ended, "the job stops at the full disk")
+        check(self.job.statuses() == [74], "the job ended with", self.job.statuses())
+        check(self.case.joined or NO_SPACE in self.job.errors, "the full disk is not reported")
+        os.unlink(ballast)
 
     def check_outages(self):
         """Apart from repeats, which need a fault, each precedes its row."""
@@ -266,11 +295,13 @@ class Trial:
         rows = sorted(set(map(offset, self.expected)))  # a pipe's last row stays unfinished
         self.await_cursor(rows[-2] if self.case.sink == "pipe" else len(self.messages))
         self.job.has_ended()
-        if self.case.fault in ("none", "restart") and not self.skips_lines:
+        survives_rotation = self.case.sink.startswith("exec") and self.case.fault in ("rotate", "rotate-twice")
+        if (self.case.fault in ("none", "restart") or survives_rotation) and not self.skips_lines:
             check(not self.job.errors, "a healthy job is not quiet")
         self.end_reader(signal.SIGTERM)
         self.check_run()
         self.check_outages()
+        check(not self.case.notes or list(dict.fromkeys(self.job.printed())) == self.expected, "printed lines are lost")
         check(not self.skips_lines or REPEATED in self.job.errors, "the skipped lines are not reported")
         check(max(collections.Counter(self.job.received()).values()) <= 2, "a line came more than twice")
 

@@ -204,13 +204,15 @@ static int check_greeting(void *arg, const struct sc_greeting *g, struct sc_err 
 static uint64_t first_unfinished(void *arg)
 {
 	struct subscription *s = arg;
+	bool has_finished_all;
 	uint64_t next;
 
 	if (!s->unfinished)
 		return sc_session_resume(s->session);
-	next = !s->pipe.err.code && sc_sink_idle(s->pipe.sink) && !sc_delivery_holds(s->delivery)
-		       ? sc_session_resume(s->session)
-		       : sc_delivery_finished(s->delivery) + 1;
+	has_finished_all = !s->pipe.err.code && sc_sink_idle(s->pipe.sink) &&
+			   !sc_sink_has_lost(s->pipe.sink) && !sc_delivery_holds(s->delivery);
+	next = has_finished_all ? sc_session_resume(s->session)
+				: sc_delivery_finished(s->delivery) + 1;
 	s->unfinished = MAX(s->unfinished, next);
 	return s->unfinished;
 }

@@ -1,0 +1,163 @@
+/* pipe/printed.c: see pipe/printed.h. */
+#include "pipe/printed.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/param.h>
+#include <unistd.h>
+
+#include "base/file.h"
+#include "base/owner.h"
+#include "base/sync.h"
+#include "cli/append.h"
+#include "cli/say.h"
+
+#define LINK "/proc/self/fd/1" /* also leads to a file that has no name */
+#define COPY_BYTES (256 << 10)
+
+void sc_printed_init(struct sc_printed *p, int fd, const char *name, bool has_cursor)
+{
+	*p = (struct sc_printed){ .fd = fd, .name = name };
+	if (sc_append_watch(fd) && has_cursor && !realpath(LINK, p->path))
+		p->path[0] = '\0';
+	sc_printed_begin(p);
+	p->checked_bytes = p->begun_bytes;
+}
+
+void sc_printed_begin(struct sc_printed *p)
+{
+	struct stat st;
+
+	if (fstat(p->fd, &st) == 0)
+		p->begun_bytes = st.st_size;
+}
+
+/* A file that also gets the errors is the job's log, whose loss must not repeat finished rows. */
+static bool is_error_log(const struct stat *output)
+{
+	struct stat errors;
+
+	return fstat(STDERR_FILENO, &errors) == 0 && errors.st_dev == output->st_dev &&
+	       errors.st_ino == output->st_ino;
+}
+
+/* PATH had no symbolic link at the start. Since then, another user may have placed anything there. */
+static int open_successor(const char *path, const struct stat *deleted)
+{
+	const int flags = O_WRONLY | O_APPEND | O_NOCTTY;
+	char parent[PATH_MAX], real[PATH_MAX];
+	struct stat st;
+	int fd;
+
+	if (sc_path_parent(path, parent) < 0 || !realpath(parent, real))
+		return -1;
+	if (strcmp(parent, real) != 0) {
+		errno = ELOOP;
+		return -1;
+	}
+	fd = sc_owner_open(path, flags | O_EXCL, deleted->st_mode & 0777, LINK);
+	if (fd >= 0 || errno != EEXIST)
+		return fd;
+	fd = open(path, flags | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+	if (fd < 0 || (fstat(fd, &st) == 0 && S_ISREG(st.st_mode) &&
+		       (st.st_uid == deleted->st_uid || st.st_uid == geteuid())))
+		return fd;
+	sc_close(&fd);
+	errno = EEXIST;
+	return -1;
+}
+
+/* Each write ends with a line if it can, because other jobs may append too. */
+static int copy_run(const struct sc_printed *p, int from, off_t end, int to, struct sc_err *err)
+{
+	char *data = sc_malloc(COPY_BYTES);
+	size_t len = 1;
+	int rc = data ? 0 : sc_err_nomem(err, "cannot write to");
+
+	for (off_t at = p->begun_bytes; rc == 0 && len && at < end; at += (off_t)len) {
+		const char *lf;
+
+		rc = sc_pread_all(from, data, (size_t)MIN(end - at, COPY_BYTES), at, &len, p->name,
+				  err);
+		if (rc < 0)
+			break;
+		lf = memrchr(data, '\n', len);
+		len = lf ? (size_t)(lf + 1 - data) : len;
+		rc = sc_append_lines(to, sc_span(data, len), p->path, err);
+	}
+	free(data);
+	return rc;
+}
+
+/* An errno if the path is unusable. A full disk stops the job instead, which then repeats one run. */
+static int reopen(struct sc_printed *p, const struct stat *deleted)
+{
+	const bool has_errors = is_error_log(deleted);
+	int from = open(LINK, O_RDONLY | O_CLOEXEC);
+	int to = from < 0 ? -1 : open_successor(p->path, deleted), errnum = to < 0 ? errno : 0;
+
+	if (errnum == ENOSPC || errnum == EDQUOT) {
+		sc_err_sys(&p->failure, SC_E_IO, errnum, "cannot create");
+		sc_err_on(&p->failure, "file", p->path);
+		errnum = 0;
+	} else if (to >= 0) {
+		(void)copy_run(p, from, deleted->st_size, to, &p->failure);
+		(void)dup2(to, p->fd);
+		if (has_errors)
+			(void)dup2(to, STDERR_FILENO);
+		p->has_synced = false; /* its name may be new */
+		if (!p->failure.code)
+			sc_say(SC_NOTICE, "the file of standard output was replaced; reopened '%s'",
+			       p->path);
+		p->checked_bytes = lseek(to, 0, SEEK_END);
+	}
+	p->is_lost = p->failure.code != 0;
+	sc_close(&from);
+	sc_close(&to);
+	return errnum;
+}
+
+void sc_printed_check(struct sc_printed *p, uint64_t restart)
+{
+	struct stat st;
+	int errnum;
+
+	if (p->is_lost || fstat(p->fd, &st) < 0 || st.st_size == p->checked_bytes)
+		return;
+	p->checked_bytes = st.st_size;
+	if (!p->path[0]) {
+		p->is_lost = !is_error_log(&st) && sc_append_is_lost(p->fd);
+		return;
+	}
+	errnum = sc_file_is_named(p->fd) ? 0 : reopen(p, &st);
+	if (!errnum || is_error_log(&st))
+		return;
+	p->is_lost = true;
+	sc_say(SC_LOSS,
+	       "the file of standard output was deleted, and '%s' cannot replace it: %s; further "
+	       "lines are in no file, and a restart repeats the work from offset %" PRIu64
+	       "; restart this program soon, and let a rotation create the file for its user",
+	       p->path, errnum == EEXIST ? "it is not this user's regular file" : strerror(errnum),
+	       restart);
+}
+
+int sc_printed_sync(struct sc_printed *p, struct sc_err *err)
+{
+	struct stat st;
+
+	if (p->failure.code) {
+		*err = p->failure;
+		return err->code;
+	}
+	if (fstat(p->fd, &st) < 0 || !S_ISREG(st.st_mode) || !st.st_size ||
+	    sc_stat_same(&st, &p->synced))
+		return 0;
+	p->synced = st;
+	if (sc_sync_output(p->fd, &p->has_synced) == 0)
+		return 0;
+	sc_err_sys(err, SC_E_IO, errno, "cannot write to");
+	return sc_err_on(err, "output", p->name);
+}
