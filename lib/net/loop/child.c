@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <signal.h>
 #include <spawn.h>
 #include <stdlib.h>
@@ -37,7 +38,7 @@ struct sc_child {
 	int unread_fd; /* the other end of in_fd, or -1 */
 	struct sc_watch *end_watch, *in_watch;
 	struct sc_bytes input;
-	size_t written;
+	size_t written, planned; /* up to where; the latter ends a line */
 	struct gather output, errors;
 };
 
@@ -89,15 +90,39 @@ pid_t sc_child_pid(const struct sc_child *c)
 	return c->pid;
 }
 
+/*
+ * The size of the next write. A pipe takes up to PIPE_BUF bytes whole or not at all, so a child that
+ * outlives us gets whole lines. The pipe grows only for one line: that child works on all it holds.
+ */
+static size_t plan_write(const struct sc_child *c)
+{
+	const char *next = c->input.data + c->written, *lf;
+	size_t len = c->input.len - c->written, needed;
+
+	if (len <= PIPE_BUF)
+		return len;
+	lf = memrchr(next, '\n', PIPE_BUF);
+	if (lf)
+		return (size_t)(lf + 1 - next);
+	lf = memchr(next, '\n', len);
+	len = lf ? (size_t)(lf + 1 - next) : len;
+	needed = len + PIPE_BUF; /* the preface occupies a page */
+	if (needed <= INT_MAX && (int)needed > fcntl(c->in_fd, F_GETPIPE_SZ))
+		(void)fcntl(c->in_fd, F_SETPIPE_SZ, (int)needed);
+	return len;
+}
+
 static void on_input(void *arg, int events)
 {
 	struct sc_child *c = arg;
 
 	(void)events;
 	while (c->written < c->input.len) {
-		ssize_t n = sc_sys_write(c->in_fd, c->input.data + c->written,
-					 c->input.len - c->written);
+		ssize_t n;
 
+		if (c->written == c->planned)
+			c->planned += plan_write(c);
+		n = sc_sys_write(c->in_fd, c->input.data + c->written, c->planned - c->written);
 		if (n < 0 && errno == EINTR)
 			continue;
 		if (n < 0 && errno == EAGAIN)
