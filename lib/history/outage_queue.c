@@ -11,10 +11,13 @@
 #define TIE_BITS 10        /* of the id, which order simultaneous outages alike for all readers */
 
 struct entry {
-	struct sc_table_entry in_known; /* first; its key is `id` */
+	struct sc_table_entry in_known;  /* first; its key is `id` */
+	struct sc_table_entry in_places; /* of the last start or disconnect at an offset */
 	struct sc_heap_item in_waiting;
 	uint64_t id;
 	bool was_taken;
+	bool was_replay;      /* a revision was resumed or confirmed */
+	bool has_new_verdict; /* one has changed that since it was taken */
 	struct sc_outage outage;
 	char key[];
 };
@@ -53,6 +56,79 @@ static bool covers(const struct sc_outage *merged, const struct sc_outage *o)
 	       o->next_offset >= merged->next_offset && sc_outage_reach(o) <= merged->last_offset;
 }
 
+static bool is_replay(const struct sc_outage *o)
+{
+	return o->resumed || o->confirmed;
+}
+
+static bool is_skip(const struct sc_outage *o)
+{
+	return !strcmp(o->kind, "gap");
+}
+
+/* The consumer has got O, in this run or an earlier one, unless it is confirmed. */
+static void note_passed(struct sc_outage_queue *q, const struct sc_outage *o, bool was_replay)
+{
+	if (!sc_outage_is_revisable(o))
+		return;
+	if (was_replay) {
+		q->replay_us = MAX(q->replay_us, o->began_us);
+	} else if (o->began_us >= q->known_us) {
+		q->known_us = o->began_us;
+		q->known_id = id_of(o);
+	}
+}
+
+/*
+ * Whether the consumer already knows of the hole that E describes. A replay that was confirmed got no line,
+ * so its refutation is news. In doubt, the answer is no: a wrong yes hides missing messages.
+ */
+static bool is_continuation(const struct sc_outage_queue *q, const struct entry *e)
+{
+	const struct sc_outage *o = &e->outage;
+	const bool spans_known = o->began_us <= q->known_us && q->known_us < o->ended_us;
+	/* Former revisions may be merged or not sent. But only a gap across it refutes a replay. */
+	const bool is_unrefuted_extension = o->connected_us &&
+					    (!q->gap_us || q->gap_us > o->began_us);
+
+	if (is_skip(o))
+		return spans_known && o->began_us > q->replay_us;
+	if (!sc_outage_is_revisable(o))
+		return false;
+	if (e->was_taken)
+		return !e->has_new_verdict;
+	if (o->next_offset >= q->start || e->was_replay || o->began_us <= q->replay_us)
+		return false;
+	return e->id == q->known_id || is_unrefuted_extension;
+}
+
+static struct sc_span place_of(const struct sc_outage *o)
+{
+	return sc_span((const char *)&o->next_offset, sizeof(o->next_offset));
+}
+
+static const struct sc_outage *deliver(struct sc_outage_queue *q, struct entry *e)
+{
+	const struct sc_table_entry *at = sc_table_find(&q->places, place_of(&e->outage));
+
+	/* A gap may be listed just before its outage. No row comes between them. */
+	if (at && is_skip(&e->outage)) {
+		const struct entry *cause = (const struct entry *)((const char *)at -
+								   offsetof(struct entry,
+									    in_places));
+
+		note_passed(q, &cause->outage, cause->was_replay);
+	}
+	e->outage.continued = is_continuation(q, e);
+	if (!e->outage.continued)
+		note_passed(q, &e->outage, e->was_replay);
+	if (!e->was_taken)
+		sc_outage_count(&q->taken, &e->outage);
+	e->was_taken = true;
+	e->has_new_verdict = false;
+	return &e->outage;
+}
+
 /*
  * Forgets what the reader has passed, and what MERGED (or NULL) replaces. That bounds a follower's
  * memory as the record's size is bounded, even if a polled source has outages without rows.
@@ -69,6 +145,8 @@ static void tidy(struct sc_outage_queue *q, const struct sc_outage *merged)
 			continue;
 		sc_heap_remove(&q->waiting, &e->in_waiting);
 		sc_table_remove(&q->known, &e->in_known);
+		if (sc_table_find(&q->places, place_of(&e->outage)) == &e->in_places)
+			sc_table_remove(&q->places, &e->in_places);
 		free(e);
 	}
 	q->tidied = q->known.count;
@@ -83,6 +161,14 @@ static struct entry *create(struct sc_outage_queue *q, uint64_t id, const struct
 	if (q->known.count > (sc_outage_is_merged(o) ? 0 : q->tidied) + TIDY_ENTRIES)
 		tidy(q, sc_outage_is_merged(o) ? o : NULL);
 	e->id = id;
+	e->outage.next_offset = o->next_offset;
+	if (sc_outage_is_revisable(o)) {
+		struct sc_table_entry *former = sc_table_find(&q->places, place_of(o));
+
+		if (former)
+			sc_table_remove(&q->places, former);
+		sc_table_insert(&q->places, &e->in_places, place_of(&e->outage));
+	}
 	if (o->key.len)
 		memcpy(e->key, o->key.data, o->key.len);
 	sc_table_insert(&q->known, &e->in_known, sc_span((const char *)&e->id, sizeof(e->id)));
@@ -99,11 +185,20 @@ static int add(struct sc_outage_queue *q, const struct sc_outage *o)
 	q->has_record = true;
 	if (!o->ended_us || sc_outage_precedes_log(o) || merges_taken)
 		return 0;
+	if (sc_outage_reach(o) < q->start)
+		note_passed(q, o, is_replay(o));
+	else if (is_skip(o) && (!q->gap_us || o->began_us < q->gap_us))
+		q->gap_us = o->began_us;
+	if (e)
+		e->was_replay |= is_replay(o);
 	if (e ? !replaces(o, &e->outage) : sc_outage_reach(o) < q->start)
 		return 0;
 	e = e ? e : create(q, id, o);
 	if (!e)
 		return SC_E_NOMEM;
+	e->was_replay |= is_replay(o);
+	e->has_new_verdict |= o->resumed != e->outage.resumed ||
+			      o->confirmed != e->outage.confirmed;
 	e->outage = *o;
 	e->outage.key.data = e->key;
 	return sc_heap_put(&q->waiting, &e->in_waiting, o->next_offset,
@@ -163,14 +258,12 @@ const struct sc_outage *sc_outage_queue_take(struct sc_outage_queue *q, uint64_t
 		const struct sc_outage *o = &e->outage;
 
 		sc_heap_remove(&q->waiting, first);
-		if (o->confirmed || sc_outage_reach(o) < q->start)
+		if (o->confirmed || sc_outage_reach(o) < q->start) {
+			note_passed(q, o, e->was_replay);
 			continue;
-		if (due_offset(q, o) <= q->reached || o->began_us < until_us) {
-			if (!e->was_taken)
-				sc_outage_count(&q->taken, o);
-			e->was_taken = true;
-			return o;
 		}
+		if (due_offset(q, o) <= q->reached || o->began_us < until_us)
+			return deliver(q, e);
 		if (!until_us) /* its place is still allocated */
 			(void)sc_heap_put(&q->waiting, first, due_offset(q, o), first->minor);
 	}
@@ -186,5 +279,6 @@ void sc_outage_queue_done(struct sc_outage_queue *q)
 		free(entry);
 	}
 	sc_table_done(&q->known);
+	sc_table_done(&q->places);
 	sc_heap_done(&q->waiting);
 }

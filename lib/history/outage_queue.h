@@ -4,6 +4,7 @@
  * Outages may be added early, late, in any order and repeatedly. Each is due once, before the first row
  * at or after its offset, and again if it is revised after that. One before the reader's start is due
  * only if it was revised at or after the start, since an earlier run may have seen a shorter one.
+ * A line that adds no hole to those which the consumer knows of is taken with `continued`.
  *
  * Owns      its entries, until sc_outage_queue_done; a taken outage is borrowed until the next add.
  * Errors    SC_E_NOMEM.
@@ -30,10 +31,14 @@ struct sc_outage_queue {
 	bool has_record;               /* an outage was added, even one that is never due */
 	struct sc_outage_counts taken; /* without revisions */
 	/* Private. */
-	struct sc_table known;
+	struct sc_table known, places;
 	struct sc_heap waiting;
 	uint64_t reached;
 	size_t tidied; /* how many were known after the last clean-up */
+	/* The beginnings of the last outage that the consumer knows of, and of the last replay before it. */
+	int64_t known_us, replay_us;
+	uint64_t known_id;
+	int64_t gap_us; /* the earliest beginning of a gap from the start on, or 0 */
 };
 
 void sc_outage_count(struct sc_outage_counts *counts, const struct sc_outage *outage);

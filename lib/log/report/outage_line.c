@@ -16,6 +16,8 @@ int sc_outage_line_put(const struct sc_outage *outage, struct sc_bytes *out)
 	sc_jsonw_object(&w, NULL);
 	sc_jsonw_object(&w, SC_OUTAGE_KEY);
 	sc_outage_put_members(&shown, &w);
+	if (outage->continued)
+		sc_jsonw_bool(&w, "continued", true);
 	return sc_jsonw_finish_line(&w);
 }
 

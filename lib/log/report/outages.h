@@ -38,6 +38,7 @@ struct sc_outage {
 	bool resumed;   /* the next connection asked the feed to continue after a stored row */
 	bool confirmed; /* and its messages showed that the feed did */
 	bool copied;    /* from another log's rows, so it does not show that the other times were recorded */
+	bool continued; /* it only extends or details one that a reader has delivered; never stored */
 };
 
 /* Appends a line with its LF. */
