@@ -7,7 +7,6 @@
 #include "cli/stop.h"
 #include "history/advice.h"
 #include "history/fill.h"
-#include "history/outages.h"
 #include "history/history.h"
 #include "log/directory.h"
 #include "pipe/local.h"
@@ -311,10 +310,8 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 		rc = o->verify ? verify(o, local.replay.sources, err) : sc_local_run(&local, err);
 	if (rc == 0 && !sc_stop_signal())
 		sc_advise_replay(&local.replay, o->consumer.cursor != NULL, true);
-	if (rc >= 0 && o->fill && !sc_stop_signal() && sc_fill_report(local.replay.fill, err) < 0)
-		rc = err->code;
-	if (rc >= 0 && !o->fill && !o->verify && !sc_stop_signal())
-		sc_history_warn_of_outages(&local.replay, o->consumer.cursor != NULL);
+	if (!o->verify)
+		rc = sc_local_report_outages(&local, rc, err);
 	sc_fill_free(local.replay.fill);
 	sc_history_close(fill.other.history);
 	sc_history_close(fill.own.history);

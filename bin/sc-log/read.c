@@ -1,6 +1,5 @@
 /* read.c: the read and tail subcommands. */
 #include "history/advice.h"
-#include "history/outages.h"
 #include "pipe/local.h"
 #include "sc-log.h"
 
@@ -118,9 +117,7 @@ static int print_rows(struct read_opts o, char *const *operands, struct sc_err *
 		rc = sc_local_run(&local, err);
 	if (rc == 0 && !sc_stop_signal())
 		sc_advise_replay(&local.replay, o.consumer.cursor != NULL, false);
-	if (rc >= 0 && !sc_stop_signal())
-		sc_history_warn_of_outages(&local.replay, o.consumer.cursor != NULL);
-	return sc_local_close(&local, rc, err);
+	return sc_local_close(&local, sc_local_report_outages(&local, rc, err), err);
 }
 
 int run_read(const void *given, char *const *operands, struct sc_err *err)

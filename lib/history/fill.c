@@ -181,7 +181,6 @@ int sc_fill_next(struct sc_fill *f, const struct sc_source **ret_row, struct sc_
 		else
 			break;
 	}
-	f->rows += rc == 1;
 	*ret_row = &f->other.source;
 	return rc;
 }

@@ -34,9 +34,12 @@ bool sc_fill_passes(struct sc_fill *fill, struct sc_source *first);
 /* Takes the next period that remains before ROW, which is either of those, or NULL at the range's end. */
 bool sc_fill_next_outage(struct sc_fill *fill, const struct sc_source *row,
 			 struct sc_outage *ret_outage);
+/* ROW, which followed those periods, was printed. */
+void sc_fill_printed(struct sc_fill *fill, const struct sc_source *row);
 /* 1 if a restore of the first log skipped the offsets [FIRST, NEXT) inside an outage; otherwise 0. */
 int sc_fill_covers_gap(struct sc_fill *fill, uint64_t first, uint64_t next, struct sc_err *err);
-/* After the replay: reports what was filled and what remains. SC_E_REFUSED: see --contiguous. */
-int sc_fill_report(struct sc_fill *fill, struct sc_err *err);
+/* After the replay: reports what was filled and what remains. SC_E_REFUSED: see --contiguous.
+ * If it WAS_STOPPED, only periods before the last printed row count, and they cause no error. */
+int sc_fill_report(struct sc_fill *fill, bool was_stopped, struct sc_err *err);
 
 #endif

@@ -103,6 +103,7 @@ struct sc_fill {
 	uint64_t rows;
 	SC_FILL_LIST(struct sc_fill_period) periods;
 	size_t passed_periods;    /* by sc_fill_next_outage */
+	size_t printed_periods;   /* those before the last printed row */
 	struct sc_err difference; /* the first; code 0: none */
 	struct sc_err ignored;    /* likewise, a message of the feed that has no key */
 	bool has_key, has_anchor, lacks_anchor;

@@ -152,12 +152,18 @@ bool sc_fill_next_outage(struct sc_fill *f, const struct sc_source *row,
 	return false;
 }
 
-int sc_fill_report(struct sc_fill *f, struct sc_err *err)
+void sc_fill_printed(struct sc_fill *f, const struct sc_source *row)
+{
+	f->printed_periods = f->passed_periods;
+	f->rows += row == &f->other.source;
+}
+
+int sc_fill_report(struct sc_fill *f, bool was_stopped, struct sc_err *err)
 {
 	size_t counts[SC_FILL_MISSED + 1] = { 0 };
 
 	explain_refusals(f);
-	for (size_t i = 0; i < f->periods.count; i++) {
+	for (size_t i = 0; i < (was_stopped ? f->printed_periods : f->periods.count); i++) {
 		struct sc_fill_period p = f->periods.items[i];
 
 		if (!clip_to_range(f, &p))
@@ -181,7 +187,7 @@ int sc_fill_report(struct sc_fill *f, struct sc_err *err)
 	sc_err_field_u64(err, "unconfirmed", counts[SC_FILL_UNCONFIRMED]);
 	if (!sc_says(SC_INFO))
 		sc_err_next(err, "add -v to list them");
-	if (f->replay->contiguous && counts[SC_FILL_MISSED])
+	if (f->replay->contiguous && counts[SC_FILL_MISSED] && !was_stopped)
 		return SC_E_REFUSED;
 	f->replay->warn(err);
 	return 0;

@@ -105,6 +105,7 @@ void sc_history_close(struct sc_history *h)
 		sc_log_close(h->log);
 		free(h->url);
 	}
+	sc_bytes_done(&h->outages);
 	free(h);
 }
 

@@ -27,6 +27,8 @@ struct sc_history {
 	bool stale;    /* the archive is to be seen anew before it is said what it holds */
 	bool shared;   /* by sc_history_share: url, log and archive are borrowed */
 	const struct sc_segment_skip *skip;
+	struct sc_bytes outages; /* the archive's, if a replay has read them for its final warning */
+	bool has_outages;
 };
 
 /* The state of the archive, which is opened if necessary, and refreshed if it is stale. */

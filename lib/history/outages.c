@@ -23,14 +23,16 @@ static bool needs_archive(const struct sc_history *h)
 }
 
 /* Uses the archive only if it is open, so that a read of local rows does not depend on it. */
-static int read_lines(struct sc_history *h, struct sc_bytes *lines, struct sc_err *err)
+static int read_archived(struct sc_history *h, struct sc_bytes *lines, struct sc_err *err)
 {
-	int rc = h->archive && needs_archive(h) ? sc_archive_outages_get(h->archive, lines, err)
-						: 0;
+	return h->archive && needs_archive(h) ? sc_archive_outages_get(h->archive, lines, err) : 0;
+}
 
-	if (rc == 0)
-		rc = h->log ? sc_outages_read(h->log, lines, err)
-			    : sc_outages_normalize(lines, err);
+/* Adds the log's to the archive's. */
+static int read_local(struct sc_history *h, struct sc_bytes *lines, struct sc_err *err)
+{
+	int rc = h->log ? sc_outages_read(h->log, lines, err) : sc_outages_normalize(lines, err);
+
 	return rc > 0 ? sc_outages_describe_damage(sc_history_name(h), err) : rc;
 }
 
@@ -39,7 +41,22 @@ int sc_history_outages(struct sc_history *h, struct sc_bytes *lines, struct sc_e
 	struct sc_archive *archive;
 	int rc = needs_archive(h) ? sc_history_archive(h, &archive, err) : 0;
 
-	return rc < 0 ? rc : read_lines(h, lines, err);
+	if (rc == 0)
+		rc = read_archived(h, lines, err);
+	return rc < 0 ? rc : read_local(h, lines, err);
+}
+
+/* A stop signal cancels requests. After a failure, the final warning tries again and reports it. */
+static void read_ahead(struct sc_history *h)
+{
+	struct sc_err ignored;
+
+	if (!h->archive || h->has_outages)
+		return;
+	h->outages = SC_OUTAGES_TEXT;
+	h->has_outages = read_archived(h, &h->outages, &ignored) == 0;
+	if (!h->has_outages)
+		sc_bytes_done(&h->outages);
 }
 
 /* RC is the result of reading LINES. Rows must not pass an outage that the user asked for. */
@@ -76,8 +93,10 @@ int sc_source_open_outages(struct sc_source *s, struct sc_err *err)
 	const bool warns = s->o->follow && sc_outages_are_reported(s->o->contiguous);
 	struct sc_bytes lines = SC_OUTAGES_TEXT;
 	struct sc_history *h = s->history;
-	int rc = 0;
+	int rc;
 
+	if (!s->o->fill && !s->o->follow && sc_outages_are_reported(s->o->contiguous))
+		read_ahead(h);
 	if (s->o->fill || !(s->o->rows->outages || warns))
 		return 0;
 	s->outages = sc_calloc(1, sizeof(*s->outages));
@@ -85,8 +104,7 @@ int sc_source_open_outages(struct sc_source *s, struct sc_err *err)
 		return sc_err_nomem(err, "cannot read the outages");
 	s->outages->queue.start = MAX(s->from, 1);
 	s->outages->queue.is_explicit = s->o->has_explicit_start;
-	if (h->archive && needs_archive(h))
-		rc = enqueue(s, sc_archive_outages_get(h->archive, &lines, err), &lines, err);
+	rc = enqueue(s, read_archived(h, &lines, err), &lines, err);
 	if (rc == 0 && h->log)
 		rc = sc_source_update_outages(s, err);
 	if (rc == 0 && s->o->rows->outages && !s->outages->queue.has_record &&
@@ -191,12 +209,16 @@ static void warn_of_counts(const struct sc_source *s, const struct sc_outage_cou
 
 static void warn_of_source(const struct sc_source *s, bool continues)
 {
-	struct sc_bytes lines = SC_OUTAGES_TEXT;
+	struct sc_history *h = s->history;
+	struct sc_bytes lines = h->has_outages ? h->outages : SC_OUTAGES_TEXT;
 	struct sc_outage_counts counts = { 0 };
 	struct sc_outage o;
 	struct sc_err err;
+	int rc = h->has_outages ? 0 : read_archived(h, &lines, &err);
 
-	if (read_lines(s->history, &lines, &err) < 0)
+	h->outages = SC_OUTAGES_TEXT;
+	h->has_outages = false;
+	if (rc < 0 || read_local(h, &lines, &err) < 0)
 		s->o->warn(&err);
 	for (struct sc_span rest = sc_bytes_span(&lines); sc_outages_next(&rest, &o);) {
 		const bool is_inside = ends_after_start(&o, s, continues) &&
@@ -207,6 +229,24 @@ static void warn_of_source(const struct sc_source *s, bool continues)
 	}
 	sc_bytes_done(&lines);
 	warn_of_counts(s, &counts);
+}
+
+void sc_history_warn_of_passed_outages(const struct sc_replay *replay, uint64_t limit,
+				       bool continues)
+{
+	if (replay->follow || !sc_outages_are_reported(replay->contiguous))
+		return;
+	for (size_t i = 0; i < replay->count; i++) {
+		struct sc_source part = replay->sources[i];
+
+		part.done = false;
+		if (replay->reverse)
+			part.from = part.printed;
+		else
+			part.end = part.gaps.next = MIN(part.printed, limit) + 1;
+		if (part.printed && limit)
+			warn_of_source(&part, continues);
+	}
 }
 
 void sc_history_warn_of_outages(const struct sc_replay *replay, bool continues)

@@ -45,5 +45,7 @@ int sc_history_outages(struct sc_history *history, struct sc_bytes *lines, struc
  * messages in what was read. With CONTINUES, as from a cursor, an outage just before the first row counts.
  */
 void sc_history_warn_of_outages(const struct sc_replay *replay, bool continues);
+/* The same after a stop, for the rows that were printed, up to offset LIMIT. A follower has warned. */
+void sc_history_warn_of_passed_outages(const struct sc_replay *replay, uint64_t limit, bool continues);
 
 #endif

@@ -234,6 +234,9 @@ static int release(struct printer *p, struct sc_err *err)
 {
 	int rc = 0;
 
+	/* They stand for all rows of the scan. */
+	for (size_t i = 0; p->holding && running(p) && i < p->o->count; i++)
+		p->o->sources[i].printed = p->o->sources[i].row.offset;
 	p->holding = false;
 	for (; rc == 0 && running(p) && sc_latest_first(&p->latest);
 	     sc_latest_drop_first(&p->latest))
@@ -289,7 +292,7 @@ static int format(const struct printer *p, const struct sc_source *s, struct sc_
 }
 
 /* Drops, holds or prints the current row of S. */
-static int take_row(struct printer *p, const struct sc_source *s, struct sc_err *err)
+static int select_row(struct printer *p, const struct sc_source *s, struct sc_err *err)
 {
 	int rc = p->o->unique ? sc_unique_pass(&p->unique, s->row.msg, s->time_us, err) : 1;
 	struct sc_bytes *to = p->direct && !p->holding ? &p->out : &p->line;
@@ -312,6 +315,16 @@ static int take_row(struct printer *p, const struct sc_source *s, struct sc_err 
 	if (!p->holding)
 		return print_row(p, &row, err);
 	return sc_source_explain(s, true, sc_latest_put(&p->latest, s->row.msg, row, err), err);
+}
+
+static int take_row(struct printer *p, struct sc_source *s, struct sc_err *err)
+{
+	const uint64_t left = p->left;
+	int rc = select_row(p, s, err);
+
+	if (p->left != left)
+		s->printed = s->row.offset;
+	return rc;
 }
 
 static bool is_at_horizon(const struct sc_source *s)
@@ -345,7 +358,7 @@ static int read_run(struct printer *p, struct sc_source *s, struct sc_err *err)
 		return rc;
 	s->rest.len = 0;
 	p->left -= s->run.rows;
-	s->row.offset = s->run.last;
+	s->printed = s->row.offset = s->run.last;
 	return print_run(p, s, err);
 }
 
@@ -476,13 +489,17 @@ static int follow_several(struct printer *p, struct sc_err *err)
 /* Prints the periods that --fill leaves before the current row of S, and that row. S is NULL at the end. */
 static int take_filled(struct printer *p, const struct sc_source *s, struct sc_err *err)
 {
+	const uint64_t left = p->left;
 	struct sc_outage outage;
 	int rc = 0;
 
-	while (rc == 0 && p->o->rows->outages && running(p) &&
-	       sc_fill_next_outage(p->o->fill, s, &outage))
-		rc = print_outage(p, &outage, err);
-	return rc < 0 || !s || !running(p) ? rc : take_row(p, s, err);
+	while (rc == 0 && running(p) && sc_fill_next_outage(p->o->fill, s, &outage))
+		rc = p->o->rows->outages ? print_outage(p, &outage, err) : 0;
+	if (rc == 0 && s && running(p))
+		rc = select_row(p, s, err);
+	if (p->left != left)
+		sc_fill_printed(p->o->fill, s);
+	return rc;
 }
 
 static int print_filled(struct printer *p, struct sc_err *err)

@@ -36,6 +36,7 @@ struct sc_source {
 	uint64_t unread;            /* rows that --last allows, from `run` on */
 	uint64_t limit;             /* `end`, or in the window `from` */
 	uint64_t horizon;           /* set by a replay that follows several logs by time: where its round ends */
+	uint64_t printed;           /* set by a replay: the last row that it has printed, or 0 */
 	uint64_t skipped;           /* rows that the statistics excluded */
 	bool done, timed, window;   /* timed: `time_us` came from --time-from */
 	struct sc_gaps gaps;

@@ -15,6 +15,8 @@
 #include "cli/opt.h"
 #include "cli/stop.h"
 #include "history/advice.h"
+#include "history/fill.h"
+#include "history/outages.h"
 #include "history/reverse.h"
 #include "json/jq/condition.h"
 #include "log/directory.h"
@@ -405,6 +407,29 @@ int sc_local_run(struct sc_local *l, struct sc_err *err)
 	rc = sc_delivery_run(l->delivery, err);
 	if (l->report_timer)
 		(void)report(l, NULL);
+	return rc;
+}
+
+int sc_local_report_outages(struct sc_local *l, int rc, struct sc_err *err)
+{
+	const struct sc_replay *replay = &l->replay;
+	const bool was_stopped = sc_stop_signal() != 0;
+	/* A consumer's rows wait in a buffer. Those of several logs have no offsets there. */
+	const bool has_position = l->delivery && replay->count == 1;
+	struct sc_err fault;
+
+	if (rc < 0 && !(was_stopped && rc == SC_E_TIMEOUT))
+		return rc;
+	if (replay->fill && sc_fill_report(replay->fill, was_stopped, &fault) < 0) {
+		*err = fault;
+		return err->code;
+	}
+	if (!replay->fill && !was_stopped)
+		sc_history_warn_of_outages(replay, replay->has_cursor);
+	else if (!replay->fill)
+		sc_history_warn_of_passed_outages(
+			replay, has_position ? sc_delivery_finished(l->delivery) : UINT64_MAX - 1,
+			replay->has_cursor);
 	return rc;
 }
 

@@ -45,6 +45,8 @@ void sc_local_show_progress(struct sc_local *local, bool follows, const struct s
 int sc_local_position(struct sc_local *local, struct sc_err *err);
 /* As sc_replay_run; then it waits for the consumer. */
 int sc_local_run(struct sc_local *local, struct sc_err *err);
+/* Then: warns of the outages that the replay has passed, also after a stop. RC and the result are as below. */
+int sc_local_report_outages(struct sc_local *local, int rc, struct sc_err *err);
 /* RC is the result so far. Returns that of the program. */
 int sc_local_close(struct sc_local *local, int rc, struct sc_err *err);
 
