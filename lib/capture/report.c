@@ -11,16 +11,14 @@
 #include "log/meta.h"
 #include "log/report/outages.h"
 
-#define OWNER SC_STATUS_CAPTURE "/owner"
-
 /* False only if another capture owns the report. */
 static bool claim(struct sc_feed_report *r)
 {
 	int lock_fd = sc_status_lock(r->path);
-	const bool is_taken = r->claim_fd < 0 && sc_status_is_held(r->path, OWNER);
+	const bool is_taken = r->claim_fd < 0 && sc_status_is_held(r->path, SC_STATUS_OWNER);
 
 	if (!is_taken && r->claim_fd < 0)
-		r->claim_fd = sc_status_hold(r->path, OWNER);
+		r->claim_fd = sc_status_hold(r->path, SC_STATUS_OWNER);
 	sc_close(&lock_fd);
 	return !is_taken;
 }
@@ -80,7 +78,7 @@ void sc_feed_report_init(struct sc_feed_report *r, const char *path, bool replic
 {
 	r->path = path;
 	r->replicated = replicated;
-	r->claim_fd = -1;
+	r->claim_fd = replicated ? sc_status_hold(path, SC_STATUS_STANDBY) : -1;
 	r->hold_fd = sc_status_hold(path, SC_STATUS_CAPTURE);
 }
 
@@ -115,6 +113,10 @@ int64_t sc_feed_report_start(struct sc_feed_report *r, struct sc_log *log)
 	r->status.deaf_us = r->status.heard_us = (uint64_t)deaf_us;
 	r->started = r->changed = true;
 	sc_feed_report_write(r);
+	if (r->replicated) {
+		sc_close(&r->claim_fd);
+		r->claim_fd = sc_status_hold(r->path, SC_STATUS_OWNER);
+	}
 	return deaf_us;
 }
 

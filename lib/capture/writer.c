@@ -10,6 +10,7 @@
 #include "base/file.h"
 #include "base/thread.h"
 #include "capture/ledger.h"
+#include "log/format/block.h"
 #include "log/pending.h"
 
 #define TRIED "cannot start appending"
@@ -39,6 +40,26 @@ static bool is_abandoned(void *unused)
 	return abandoned;
 }
 
+static int find_outage(void *arg, const struct sc_note *note, struct sc_err *err)
+{
+	uint64_t *last = arg;
+	struct sc_outage outage;
+
+	(void)err;
+	if (sc_span_is(note->name, SC_NOTE_OUTAGE) && sc_outage_parse(note->value, &outage) &&
+	    !outage.copied)
+		*last = note->last;
+	return 0;
+}
+
+/* A capture's first commit to a store carries its outage. */
+static bool has_no_capture(struct sc_log *log, uint64_t first)
+{
+	uint64_t last = 0;
+
+	return sc_log_notes(log, find_outage, &last, NULL) == 0 && last < first;
+}
+
 /* A node that lost the lease and regained it holds rows that the other leader has captured too. */
 static int append(struct sc_feed_writer *w, struct sc_intake_options *in)
 {
@@ -48,7 +69,8 @@ static int append(struct sc_feed_writer *w, struct sc_intake_options *in)
 
 	if (rc < 0)
 		return rc;
-	in->if_next = w->o.exclusive ? state.next_offset : 0;
+	in->if_next = w->o.store.store && !w->o.source ? state.next_offset : 0;
+	in->tolerates = in->if_next && !w->o.exclusive ? has_no_capture : NULL;
 	pending_fd = sc_pending_announce(w->o.store.path, w->o.has_arrivals ? w->o.pending_ms : 0);
 	sc_ledger_start(&w->ledger);
 	w->has_new_log = !state.last_offset;

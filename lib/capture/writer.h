@@ -19,7 +19,7 @@ struct sc_feed_writer;
 struct sc_feed_writer_options {
 	struct sc_appender_options log;
 	struct sc_replication_options store; /* its path is the log's */
-	bool exclusive;                      /* fail if another node appends after `ready` */
+	bool exclusive;                      /* fail after any other writer of a store, not only a capture */
 	bool has_arrivals;                   /* each row follows a mark with its time */
 	int64_t pending_ms;                  /* by which that may precede its commit */
 	const char *source;                  /* or NULL; the lines are then pairs, of late rows */

@@ -52,6 +52,8 @@ struct sc_intake_options {
 	bool copy_outages;  /* store the lines of log/report/outage_line.h as outages; excludes `annotate` */
 	const char *source; /* or NULL */
 	uint64_t if_next;
+	/* Or NULL. Whether to continue although another writer has appended from offset FIRST on. */
+	bool (*tolerates)(struct sc_log *log, uint64_t first);
 	uint64_t batch_rows; /* 0 = SC_BATCH_ROWS */
 	int64_t interval_ms; /* the least time between commits that are not full; rows then get the time of their read */
 	const int64_t *

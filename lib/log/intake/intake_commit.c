@@ -42,6 +42,18 @@ static int open_anew(struct sc_intake *in, struct sc_err *err)
 	return 0;
 }
 
+/* After a refusal: moves if_next past the rows of another writer, if they are tolerated. */
+static bool passes_other_rows(struct sc_intake *in)
+{
+	struct sc_log_state state;
+
+	if (!in->o->tolerates || sc_log_state(*in->log, &state, NULL) < 0 ||
+	    state.next_offset == in->if_next || !in->o->tolerates(*in->log, in->if_next))
+		return false;
+	in->if_next = state.next_offset;
+	return true;
+}
+
 /* Append; with wait_space a full disk is waited for. */
 static int append(struct sc_intake *in, struct sc_batch *b, struct sc_log_commit *commit,
 		  struct sc_err *err)
@@ -81,6 +93,8 @@ int sc_intake_commit(struct sc_intake *in, struct sc_batch *b, struct sc_err *er
 	int rc = sc_intake_sync_bad(in, err);
 
 	if (rc == 0)
+		rc = append(in, b, &commit, err);
+	while (rc == SC_E_REFUSED && passes_other_rows(in))
 		rc = append(in, b, &commit, err);
 	if (rc < 0) {
 		in->append_failed = in->append_failed || rc != SC_E_STALE;

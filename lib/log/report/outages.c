@@ -595,11 +595,19 @@ bool sc_outages_is_false_start(struct sc_log *log, const struct sc_status *captu
 	return appended_us > (int64_t)capture->updated_us && !may_have_captured(log);
 }
 
+/* A standby has written no report yet. The leader of an earlier release holds neither name. */
+static bool reporter_runs(const char *log)
+{
+	return sc_status_is_held(log, SC_STATUS_CAPTURE) &&
+	       (!sc_status_is_held(log, SC_STATUS_STANDBY) ||
+		sc_status_is_held(log, SC_STATUS_OWNER));
+}
+
 /* The capture of a replicated log may be on another node. */
 static int put_open(struct sc_log *log, struct sc_bytes *text, struct sc_err *err)
 {
 	const struct sc_status capture = sc_status_read(sc_log_path(log), SC_STATUS_CAPTURE);
-	bool runs = sc_status_is_held(sc_log_path(log), SC_STATUS_CAPTURE);
+	bool runs = reporter_runs(sc_log_path(log));
 	struct sc_outage open = { .kind = "open", .began_us = (int64_t)capture.deaf_us };
 	struct sc_log_state state;
 	int rc;

@@ -18,6 +18,8 @@
 #include "base/err.h"
 
 #define SC_STATUS_CAPTURE "capture"
+#define SC_STATUS_OWNER SC_STATUS_CAPTURE "/owner"     /* held by the capture that writes the report */
+#define SC_STATUS_STANDBY SC_STATUS_CAPTURE "/standby" /* held by one that waits for a store's lease */
 #define SC_STATUS_MAINTENANCE "maintenance" /* exists while sc-seal runs or fails */
 #define SC_STATUS_SET_ASIDE "set-aside"     /* of the consumer that did so last; the text is its name */
 #define SC_STATUS_NAME_SIZE 256
