@@ -84,7 +84,7 @@ prepare_streams() {
 prepare_history() {
 	if mentions 'replicate [^/]*--store ([^ ]+) ([^ ]+)'; then
 		sc-log attach --store "${BASH_REMATCH[@]:1}"
-	elif mentions '^sc-log detach|^sc-serve .*--store'; then
+	elif mentions '^sc-log detach|(^|& )sc-serve .*--store'; then
 		sc-log attach --store s3://bucket/trades data/trades
 	fi
 	if mentions 'restore ([^ ]+) --backup ([^ ]+)'; then
