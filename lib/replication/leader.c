@@ -180,10 +180,9 @@ bool sc_leader_leads(struct sc_leader *l)
 	return true;
 }
 
-static int begin_append(void *arg, struct sc_err *err)
+static int await_lead(struct sc_leader *l, struct sc_err *err)
 {
-	struct sc_leader *l = arg;
-	int64_t until_ms = sc_lease_clock_ms() + l->o->append_wait_ms, delay_ms;
+	const int64_t until_ms = sc_lease_clock_ms() + l->o->append_wait_ms;
 
 	while (!acquire(l)) {
 		if (sc_lease_clock_ms() >= until_ms || (l->o->stop && l->o->stop(NULL)) ||
@@ -191,10 +190,25 @@ static int begin_append(void *arg, struct sc_err *err)
 			return not_leading(l, err);
 		poll(NULL, 0, WAIT_STEP_MS);
 	}
-	delay_ms = sc_slate_commit_delay_ms(l->db);
-	if (delay_ms)
-		poll(NULL, 0, (int)delay_ms);
 	return 0;
+}
+
+/* With a commit interval, a pause most likely falls into its wait, when no commit is in doubt yet. */
+static int begin_append(void *arg, struct sc_err *err)
+{
+	struct sc_leader *l = arg;
+	int rc;
+
+	while ((rc = await_lead(l, err)) == 0) {
+		const int64_t delay_ms = sc_slate_commit_delay_ms(l->db);
+
+		if (delay_ms)
+			poll(NULL, 0, (int)delay_ms);
+		if (!delay_ms || sc_tenure_check(l->tenure, NULL) == 0)
+			break;
+		sc_tenure_release(l->tenure);
+	}
+	return rc;
 }
 
 /* SlateDB takes any conflict for a fence. The next term shows whether the commit was stored. */

@@ -65,6 +65,12 @@ is_consistent() {
 	END
 }
 
+# A commit that is in flight would be in doubt, which ends a capture. The next one is a second away.
+pause_after_commit() {
+	sc-log tail a/data/trades -n 0 --follow | head -n 1
+	stop a-sc-capture STOP
+}
+
 @test "after a stop, the former leader lists no open outage while it stands by" {
 	witness
 	stand_by b
@@ -100,7 +106,7 @@ is_consistent() {
 @test "after a pause, a capture that regains its lease stores no row of the other host again" {
 	witness
 	stand_by b
-	stop a-sc-capture STOP
+	pause_after_commit
 	wait_for has_starts b 2
 	records b
 	stop a-sc-capture CONT
@@ -115,7 +121,7 @@ is_consistent() {
 
 @test "it continues if only other writers have appended, and misses nothing" {
 	witness
-	stop a-sc-capture STOP
+	pause_after_commit
 	echo '{"other":1}' | sc-log append -q --store "$store" --lease-ttl 3s b/data/trades
 	serve publisher --publish --store "$store" --lease-ttl 3s c/data/trades
 	echo '{"other":2}' | sc-pub -q "$url/trades"
