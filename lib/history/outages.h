@@ -46,6 +46,7 @@ int sc_history_outages(struct sc_history *history, struct sc_bytes *lines, struc
  */
 void sc_history_warn_of_outages(const struct sc_replay *replay, bool continues);
 /* The same after a stop, for the rows that were printed, up to offset LIMIT. A follower has warned. */
-void sc_history_warn_of_passed_outages(const struct sc_replay *replay, uint64_t limit, bool continues);
+void sc_history_warn_of_passed_outages(const struct sc_replay *replay, uint64_t limit,
+				       bool continues);
 
 #endif

@@ -120,6 +120,13 @@ static int reopen(struct sc_printed *p, const struct stat *deleted)
 	return errnum;
 }
 
+static const char *explain(int errnum)
+{
+	if (errnum == ELOOP)
+		return "the path has a symbolic link";
+	return errnum == EEXIST ? "it is not this user's regular file" : strerror(errnum);
+}
+
 void sc_printed_check(struct sc_printed *p, uint64_t restart)
 {
 	struct stat st;
@@ -140,8 +147,7 @@ void sc_printed_check(struct sc_printed *p, uint64_t restart)
 	       "the file of standard output was deleted, and '%s' cannot replace it: %s; further "
 	       "lines are in no file, and a restart repeats the work from offset %" PRIu64
 	       "; restart this program soon, and let a rotation create the file for its user",
-	       p->path, errnum == EEXIST ? "it is not this user's regular file" : strerror(errnum),
-	       restart);
+	       p->path, explain(errnum), restart);
 }
 
 int sc_printed_sync(struct sc_printed *p, struct sc_err *err)
