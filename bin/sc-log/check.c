@@ -11,6 +11,7 @@
 #include "base/clock.h"
 #include "base/file.h"
 #include "base/suspend.h"
+#include "channels.h"
 #include "health/health.h"
 #include "log/seal/unsealed.h"
 #include "overview.h"
@@ -47,6 +48,16 @@ const struct sc_opt check_options[] = {
 	  .standard = "none",
 	  .special = "none",
 	  .help = "fail if a row this old is neither uploaded nor shipped" },
+	{ .name = "channel",
+	  .kind = SC_OPT_TEXT,
+	  .arg = "JQ",
+	  .into = offsetof(struct check_opts, channel),
+	  .help = "for --expect, a jq program that gives a row's channel" },
+	{ .name = "expect",
+	  .kind = SC_OPT_FILE,
+	  .arg = "FILE",
+	  .into = offsetof(struct check_opts, expect),
+	  .help = "fail if a channel in FILE, one on each line, has no row within --max-age" },
 	SC_OPT_GROUP("Output"),
 	{ .name = "levels",
 	  .kind = SC_OPT_FLAG,
@@ -58,7 +69,7 @@ const struct sc_opt check_options[] = {
 	  .kind = SC_OPT_FLAG,
 	  .into = offsetof(struct check_opts, common.quiet),
 	  .help = "print nothing if the log is healthy" },
-	SC_OPT_SHORT_HELP("max-age max-unarchived levels quiet json"),
+	SC_OPT_SHORT_HELP("max-age max-unarchived channel expect levels quiet json"),
 	{ .name = NULL },
 };
 
@@ -103,6 +114,7 @@ struct result {
 	struct verdict verdict;
 	struct sc_losses losses;
 	struct sc_err reminder;
+	struct channels channels;
 };
 
 static void measure(const struct check_opts *o, const char *path, struct result *r)
@@ -113,8 +125,10 @@ static void measure(const struct check_opts *o, const char *path, struct result 
 	struct sc_health *h = &r->verdict.health;
 	struct sc_err ignored, *err = &r->verdict.failure;
 	const unsigned wait_s = o->levels ? LEVELS_WAIT_S : PLAIN_WAIT_S;
-	int rc = sc_path_is_url(path) ? refuse_url(path, err) : await_writer(path, wait_s, err);
+	int rc = o->expect ? channels_load(&r->channels, o->channel, o->expect, err) : 0;
 
+	if (rc == 0)
+		rc = sc_path_is_url(path) ? refuse_url(path, err) : await_writer(path, wait_s, err);
 	if (display_is_terminal())
 		limits.wording = SC_WORDING_COMMAND_LAST;
 	if (rc == 0)
@@ -125,6 +139,8 @@ static void measure(const struct check_opts *o, const char *path, struct result 
 		(void)sc_archive_losses_list(r->log, &r->losses, &ignored);
 	if (rc == 0)
 		(void)sc_unsealed_warning(r->log, &h->state, sc_wall_us(), &r->reminder);
+	if (rc == 0)
+		channels_test(&r->channels, path, o->max_age_ms, &r->verdict);
 	r->verdict.failed = rc < 0;
 	r->verdict.without_levels = !o->levels;
 }
@@ -224,20 +240,25 @@ static void print_performance(const char *label, int64_t ms, int64_t limit_ms)
 }
 
 static void print_line(const struct check_opts *o, const char *path, int status,
-		       const char *message, const struct sc_health *h)
+		       const char *message, const struct result *r)
 {
+	const struct sc_health *h = &r->verdict.health;
+
 	print_status(stdout, status, path, message);
 	if (status != CHECK_UNKNOWN) {
 		fputs(" |", stdout);
 		print_performance("age", h->age_ms, h->retired ? -1 : o->max_age_ms);
 		if (h->archive.has_archive || o->max_unarchived_ms >= 0)
 			print_performance("unarchived", h->unarchived_ms, o->max_unarchived_ms);
+		if (r->channels.were_tested)
+			printf(" silent_channels=%zu;;0", r->channels.silent);
 	}
 	putchar('\n');
 }
 
-static void print_json(const char *path, const char *message, const struct verdict *v)
+static void print_json(const char *path, const char *message, const struct result *r)
 {
+	const struct verdict *v = &r->verdict;
 	const struct sc_health *h = &v->health;
 	struct sc_jsonw w = sc_jsonw_file(stdout);
 
@@ -257,6 +278,7 @@ static void print_json(const char *path, const char *message, const struct verdi
 			if (h->problems[i])
 				sc_jsonw_str(&w, NULL, sc_problem_word(i));
 		sc_jsonw_end(&w);
+		channels_put(&r->channels, &w);
 		sc_health_put(h, &w);
 	}
 	sc_jsonw_finish_line(&w);
@@ -270,6 +292,8 @@ static void print_result(const struct check_opts *o, const char *path, const str
 	char message[8000] = "";
 	struct sc_bytes text = sc_bytes_fixed(message, sizeof(message) - 1);
 
+	if (v->doubt[0])
+		sc_bytes_putf(&text, "%s; ", v->doubt);
 	if (v->failed)
 		sc_err_line(&v->failure, message, sizeof(message));
 	else
@@ -277,12 +301,12 @@ static void print_result(const struct check_opts *o, const char *path, const str
 	if (r->reminder.code)
 		sc_bytes_putf(&text, "; %s, %s", r->reminder.reason, sc_err_advice(&r->reminder));
 	if (o->common.json) {
-		print_json(path, message, v);
+		print_json(path, message, r);
 	} else if (details) {
 		print_status(details, verdict_status(v), path, message);
 		putc('\n', details);
 	} else {
-		print_line(o, path, verdict_status(v), message, &v->health);
+		print_line(o, path, verdict_status(v), message, r);
 	}
 }
 
@@ -306,6 +330,11 @@ static void show_figures(const struct result *r)
 		display_field("last row", "none since its creation %s ago", SC_DURATION(h->age_ms));
 	if (h->has_empty_polls)
 		display_field("capture", EMPTY_POLLS);
+	if (r->channels.were_tested)
+		display_field("channels", "%zu of %zu silent", r->channels.silent,
+			      r->channels.count);
+	else if (r->channels.count)
+		display_field("channels", "not tested");
 	display_field("backup", "%s", verdict_backup(&r->verdict, backup));
 	if (has_losses(&r->losses))
 		display_field("losses", "listed by sc-log info");
@@ -354,6 +383,7 @@ static int check_log(const struct check_opts *o, const char *path, FILE *details
 		else
 			print_result(o, path, &r, details);
 	}
+	channels_done(&r.channels);
 	sc_losses_done(&r.losses);
 	sc_health_done(&r.verdict.health);
 	sc_log_close(r.log);
@@ -413,6 +443,27 @@ static int check_logs(const struct check_opts *o, const char *dir, const struct 
 	return worst;
 }
 
+static int check_channel_options(const struct check_opts *o, bool is_directory, struct sc_err *err)
+{
+	static const char tried[] = "cannot test the channels";
+
+	if (!o->channel && !o->expect)
+		return 0;
+	if (!o->expect)
+		return sc_opt_clash(err, tried, "--channel requires --expect",
+				    "give it a file with one channel on each line");
+	if (!o->channel)
+		return sc_opt_clash(err, tried, "--expect requires --channel",
+				    "give it a jq program for a row's channel, such as .stream");
+	if (o->max_age_ms < 0)
+		return sc_opt_clash(err, tried, "--expect requires --max-age",
+				    "give it the longest time that a channel may be quiet");
+	if (is_directory)
+		return sc_opt_clash(err, tried, "the operand is a directory of logs",
+				    "check each log with its own list");
+	return 0;
+}
+
 int run_check(const void *given, char *const *operands, struct sc_err *err)
 {
 	const struct check_opts *o = given;
@@ -421,7 +472,9 @@ int run_check(const void *given, char *const *operands, struct sc_err *err)
 
 	display_init(o->common.json);
 	sc_log_list(operands[0], SC_LOG_INCOMPLETE, &list, err); /* check_log reports a failure */
-	if (!list.count)
+	if (check_channel_options(o, list.count > 0, err) < 0)
+		status = SC_E_USAGE;
+	else if (!list.count)
 		status = check_log(o, operands[0], NULL, NULL);
 	else if (display_is_terminal())
 		status = check_logs_in_table(o, operands[0], &list);

@@ -36,9 +36,11 @@ static int status_of(const struct verdict *v, enum sc_health_level level)
 
 int verdict_status(const struct verdict *v)
 {
+	const int status = status_of(v, sc_health_worst(&v->health));
+
 	if (v->failed || sc_health_is_unknown(&v->health))
 		return CHECK_UNKNOWN;
-	return status_of(v, sc_health_worst(&v->health));
+	return v->doubt[0] && status != CHECK_CRITICAL ? CHECK_UNKNOWN : status;
 }
 
 const char *verdict_word(const struct verdict *v)
@@ -83,6 +85,9 @@ static void print_problems(FILE *out, const struct verdict *v)
 	if (h->archive_hangs)
 		display_problem(out, status_word(CHECK_UNKNOWN),
 				"the archive does not respond; check its mount",
+				(struct sc_commands){ .edges = 0 });
+	if (v->doubt[0])
+		display_problem(out, status_word(CHECK_UNKNOWN), v->doubt,
 				(struct sc_commands){ .edges = 0 });
 	for (int status = CHECK_CRITICAL; status > CHECK_OK; status--)
 		for (int i = 0; i < SC_PROBLEM_COUNT; i++)

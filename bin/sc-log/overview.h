@@ -16,6 +16,7 @@ struct verdict {
 	struct sc_health health;
 	bool failed; /* so its health is incomplete */
 	struct sc_err failure;
+	char doubt[2400];    /* why its channels could not be judged, or empty */
 	bool without_levels; /* a warning counts as critical */
 };
 

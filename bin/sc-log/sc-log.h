@@ -115,7 +115,12 @@ int operands_open(const struct read_opts *o, char *const *operands, const struct
 
 /* check.c */
 extern const struct sc_opt check_options[];
-struct check_opts { struct sc_common common; int64_t max_age_ms, max_unarchived_ms; bool levels; };
+struct check_opts {
+	struct sc_common common;
+	int64_t max_age_ms, max_unarchived_ms;
+	const char *channel, *expect;
+	bool levels;
+};
 /* Prints TEXT within one line: control characters and SPECIAL become question marks. */
 void print_inline(FILE *out, const char *text, char special);
 int run_check(const void *given, char *const *operands, struct sc_err *err);

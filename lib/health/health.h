@@ -31,7 +31,8 @@
 	X(REFUSED, "refused") \
 	X(GAP, "gap") \
 	X(SET_ASIDE, "set-aside") \
-	X(CONSUMER, "consumer")
+	X(CONSUMER, "consumer") \
+	X(CHANNEL, "channel") /* added by sc-log check itself, which reads the rows */
 
 enum sc_problem {
 #define X(name, word) SC_PROBLEM_##name,
