@@ -23,6 +23,7 @@ from append import bench_append, time_appends
 from archive_age import bench_archive_age
 from arrow_output import bench_arrow
 from cluster import bench_cluster
+from channels import bench_channels
 from durable import PARTS, PEER_NAMES, bench_durable
 from durable_ext4 import bench_durable_ext4
 from feed_latency import bench_feed_latency
@@ -568,15 +569,16 @@ BENCHES = {"fanout": bench_fanout, "lagging": bench_lagging, "bulk": bench_bulk,
            "questions": lambda b: bench_questions(b, record),
            "merge": lambda b: bench_merge(b, record),
            "fill": lambda b: bench_fill(b, record),
+           "channels": lambda b: bench_channels(b, record),
            "outages": lambda b: bench_outages(b, record),
            "sub": lambda b: bench_sub(b, record, missing), "idle": lambda b: bench_idle(b, record, missing),
            "reconnect": lambda b: bench_reconnect(b, record, missing),
            "feed_latency": lambda b: bench_feed_latency(b, record, missing),
            "arrow": lambda b: bench_arrow(b, record, missing),
            **pipeline_benches(record, missing)}
-# These take about 36 minutes on two 2 GHz cores.
+# These take about 38 minutes on two 2 GHz cores.
 DEFAULT_GROUPS = ("capture", "split", "standby", "append", "bulk", "durable", "transfer", "search", "s3_replay", "fill",
-                  "outages", "questions", "streams", "feed_latency", "reconnect")
+                  "outages", "channels", "questions", "streams", "feed_latency", "reconnect")
 
 
 def main():

@@ -33,7 +33,7 @@ VARYING = {
     "DURATION": r"(\b  +)?\b(\d[\d.]*(ms|s|m))+\b",
 }
 # These print another layout at a terminal, which is where readers run them.
-UNPIPED_REPORT = re.compile(r"^(?=sc-log (info|check) [^|>\\\n]*($|\|\|))", re.M)
+UNPIPED_REPORT = re.compile(r"^(?=sc-log (info|check) ([^|>\\\n]|\\\n)*($|\|\|))", re.M)
 ON_TERMINAL = shlex.join(["env", "NO_COLOR=1", sys.executable, str(Path(__file__).with_name("terminal.py")), "80"])
 
 
