@@ -2,7 +2,7 @@
 #include "sc-streams.h"
 
 static const struct sc_verb verbs[] = {
-	{ "serve", "DIR", 1, 1, "serve the streams in DIR over HTTP", serve_options,
+	{ "serve", "DIR", 0, 1, "serve the streams in DIR over HTTP", serve_options,
 	  sizeof(struct serve_opts), run_serve },
 	{ "ls", "DIR|URL [PREFIX]", 0, 2, "list streams, optionally by path prefix", plain_options,
 	  sizeof(struct plain_opts), run_ls },

@@ -113,7 +113,7 @@ const struct sc_opt serve_options[] = {
 	  .arg = "URL",
 	  .into = offsetof(struct serve_opts, store),
 	  .help = "keep the streams in s3://BUCKET/PREFIX, shared with other nodes; DIR is then a "
-		  "cache" },
+		  "cache; 'memory' needs no DIR, and keeps nothing" },
 	{ .name = "advertise",
 	  .kind = SC_OPT_TEXT,
 	  .arg = "URL",
@@ -330,6 +330,20 @@ static int parse_advertise(const struct serve_opts *o, char ret_url[SC_LEASE_URL
 	return 0;
 }
 
+static int check_place(const struct serve_opts *o, bool in_memory, const char *directory,
+		       struct sc_err *err)
+{
+	if (!in_memory && !directory)
+		return sc_opt_clash(err, "cannot start", "DIR is missing", "see 'sc-streams -h'");
+	if (in_memory && directory)
+		return sc_opt_clash(err, "cannot serve", "--store memory keeps nothing in DIR",
+				    "omit one of them");
+	if (in_memory && o->subscriptions) /* their keys are a file */
+		return sc_opt_clash(err, "cannot serve", "--subscriptions needs a directory",
+				    "specify one in place of --store memory");
+	return 0;
+}
+
 static int check(const struct serve_opts *o, struct sc_err *err)
 {
 	if (check_cluster(o, err) < 0)
@@ -492,7 +506,9 @@ static int serve_as_node(const struct serve_opts *o, const char *directory,
 
 int run_serve(const void *given, char *const *operands, struct sc_err *err)
 {
-	const struct serve_opts *o = given;
+	struct serve_opts options = *(const struct serve_opts *)given;
+	const struct serve_opts *o = &options;
+	const bool in_memory = o->store && !strcmp(o->store, "memory");
 	struct sc_ds_settings settings = {
 		.read_bytes = o->max_read,
 		.stream_inflight_max = o->max_inflight_stream,
@@ -503,18 +519,24 @@ int run_serve(const void *given, char *const *operands, struct sc_err *err)
 	};
 	struct sc_ds_http_options s;
 	struct sc_ds *ds = NULL;
-	int lock_fd = -1, rc = check(o, err);
+	int lock_fd = -1, rc = check_place(o, in_memory, operands[0], err);
 
+	if (in_memory) /* it is a local store, to which the options of a cluster do not apply */
+		options.store = NULL;
+	if (rc == 0)
+		rc = check(o, err);
 	fill(o, &s);
 	if (rc == 0 && o->store)
 		return serve_as_node(o, operands[0], &settings, &s, err);
 	block_signals();
-	if (rc == 0)
+	if (rc == 0 && !in_memory)
 		rc = sc_ds_cache_refuse(operands[0], err);
 	if (rc == 0)
-		rc = sc_ds_open(operands[0], &settings, &ds, err);
-	if (rc == 0) {
+		rc = in_memory ? open_in_memory(&settings, &ds, err)
+			       : sc_ds_open(operands[0], &settings, &ds, err);
+	if (rc == 0)
 		sc_ds_set_commit_interval(ds, o->commit_interval_ms);
+	if (rc == 0 && !in_memory) {
 		lock_fd = lock_folder(operands[0], "cannot serve", err);
 		rc = lock_fd < 0 ? lock_fd : 0;
 	}

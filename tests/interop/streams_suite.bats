@@ -23,7 +23,7 @@ serve_streams() {
 
 # suite [OPTION...]: run the suite against DS_URL; its report is report.json, its words suite.log.
 suite() {
-	(cd "$packages" && DS_SUBSCRIPTIONS=1 "${in_network[@]}" timeout 500 node_modules/.bin/vitest run --reporter=dot --reporter=json \
+	(cd "$packages" && DS_SUBSCRIPTIONS=${subscriptions:-1} "${in_network[@]}" timeout 500 node_modules/.bin/vitest run --reporter=dot --reporter=json \
 		--outputFile="$BATS_TEST_TMPDIR/report.json" "$@") >suite.log 2>&1 3>&-
 }
 
@@ -64,6 +64,14 @@ not_passed() {
 	[ "$output" = "$expected" ]
 	stop server
 	[ "$ended" -eq 0 ]
+}
+
+@test "without subscriptions, it also passes on a store in memory" {
+	isolate_network || :
+	ready server "${in_network[@]}" sc-streams --store memory --listen 127.0.0.1:0 --long-poll 500ms
+	DS_URL=http://127.0.0.1:$port subscriptions=0 suite || not_passed
+	run jq -r '"\(.numPassedTests) \(.numFailedTests) \(.success)"' report.json
+	[ "$output" = "332 0 true" ]
 }
 
 @test "the official client reads all that is there: JSON, bytes, text" {
