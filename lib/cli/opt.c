@@ -521,6 +521,11 @@ static int refuse_name(const struct source *s, const char *word, const char *nam
 	for (const struct sc_opt *o = s->table; o->name && count < 256; o++)
 		if (o->kind != SC_OPT_TITLE && !o->hidden)
 			names[count++] = o->name;
+	if ((!strcmp(copy, "port") || !strcmp(copy, "bind")) &&
+	    find_name(s->table, "listen", strlen("listen"))) {
+		sc_err_next(s->err, "use --listen :PORT, or --listen '*:PORT' for all addresses");
+		return located(s);
+	}
 	if (suggest_longer(copy, names, count, s->err))
 		return located(s);
 	near = sc_opt_nearest(copy, names, count);

@@ -34,6 +34,21 @@ static const struct error_class *classify(struct sc_span message)
 	return NULL;
 }
 
+/* LINE refuses a path, which it quotes. Allowing a directory itself would let OVERWRITE empty it. */
+static const char *find_allowed_itself(const struct sc_sql_options *o, struct sc_span line)
+{
+	char path[PATH_MAX], refused[PATH_MAX], allowed[PATH_MAX];
+
+	sc_span_split(&line, '"');
+	if (!sc_span_copy(path, sizeof(path), sc_span_split(&line, '"')) ||
+	    !realpath(path, refused))
+		return NULL;
+	for (size_t i = 0; i < o->allowed.count; i++)
+		if (realpath(o->allowed.items[i], allowed) && !strcmp(allowed, refused))
+			return o->allowed.items[i];
+	return NULL;
+}
+
 static void suggest_views(const struct sc_sql_options *o, struct sc_err *err)
 {
 	char names[200];
@@ -152,6 +167,7 @@ int sc_sql_fail(struct sc_sql *sql, const char *message, struct sc_err *err)
 {
 	struct sc_span rest = sc_span_str(message ? message : "DuckDB gave no reason");
 	const struct error_class *class = classify(rest);
+	const char *directory;
 	struct sc_span line;
 	int rc = sc_sql_cancelled(sql, err);
 
@@ -175,7 +191,14 @@ int sc_sql_fail(struct sc_sql *sql, const char *message, struct sc_err *err)
 			    "some keys differ only in case, so a column or alias '%s' must be "
 			    "written in exactly its own case",
 			    sql->keys->renamed->names[0]);
-	if (rc == SC_E_NOMEM && !*sc_db_temp_dir(sql->db))
+	directory = rc == SC_E_NOAUTH ? find_allowed_itself(sql->options, line) : NULL;
+	if (directory)
+		sc_err_next(err,
+			    "--allow-dir allows only what is inside; use a subdirectory, such as "
+			    "'%s%sparts'",
+			    directory,
+			    sc_span_ends(sc_span_str(directory), SC_SPAN("/")) ? "" : "/");
+	else if (rc == SC_E_NOMEM && !*sc_db_temp_dir(sql->db))
 		sc_err_next(err, "it cannot spill to disk, so set TMPDIR to a writable directory, "
 				 "or raise --memory");
 	else if (class && class->hint)

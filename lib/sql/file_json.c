@@ -6,6 +6,7 @@
 #include "json/line.h"
 #include "json/schema_import.h"
 #include "log/format/run.h"
+#include "log/report/outage_line.h"
 #include "sql/file.h"
 #include "sql/pitfalls.h"
 #include "sql/token.h"
@@ -28,6 +29,7 @@ struct reader {
 	struct sc_bytes wrapped;
 	size_t line, rows;
 	unsigned shape;
+	bool begins_with_outage;
 	bool msg;           /* the view has that column */
 	bool derived;       /* --infer: the rows get the columns that they would in a log */
 	bool counts_msg;    /* the query may name it */
@@ -103,6 +105,13 @@ static int refuse_line(struct reader *r, struct sc_span text, struct sc_err *err
 				"sc-sql - QUERY`; to keep it, use " SC_FORM_WRAP_FILTER);
 }
 
+static bool is_outage(struct sc_span line)
+{
+	struct sc_outage outage;
+
+	return sc_outage_line_parse(sc_json_trim(line), &outage, NULL) != 0;
+}
+
 static int read_line(struct reader *r, struct sc_span text, bool ended, struct sc_bytes *out,
 		     struct sc_err *err)
 {
@@ -122,9 +131,14 @@ static int read_line(struct reader *r, struct sc_span text, bool ended, struct s
 		return SC_FILE_ERROR(
 			err, "the pipe ends without a newline, so the number may be truncated");
 	sc_json_replace_surrogates((char *)text.data, text.len); /* in file->unread */
+	if (!r->rows)
+		r->begins_with_outage = is_outage(text);
 	if (r->rows++ && shape != r->shape) {
 		SC_FILE_ERROR(err, "it is %s, but the first row is %s", shapes[shape],
 			      shapes[r->shape]);
+		if (r->begins_with_outage || is_outage(text))
+			return sc_err_next(err, "an outage is no row; omit --outages, or keep only "
+						"the rows with grep '^\\['");
 		return sc_err_next(err, "give each form its own operand, as NAME=FILE");
 	}
 	r->shape = shape;

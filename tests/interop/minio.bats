@@ -26,6 +26,14 @@ decay() { flip "$(segment "$objects" "$1")"/*/part.1 5000; } # FIRST
 
 has_all() { sc-catchup "$1" --payload | cmp - all; }
 
+@test "an endpoint that ends in the bucket's name is explained" {
+	bucket=${archive#s3://}
+	sc-log create u
+	AWS_ENDPOINT_URL=$AWS_ENDPOINT_URL/${bucket%%/*} run -66 sc-seal u --archive "$archive" --ship
+	[[ $output == *"the endpoint must not include the bucket's name"* ]]
+	sc-seal u --archive "$archive" --ship
+}
+
 @test "scrubbing uploads every decayed object again" {
 	decay 1
 	decay 801

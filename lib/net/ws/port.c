@@ -3,6 +3,23 @@
 
 #include <stdlib.h>
 
+/* Other servers take their address from that option. */
+static void warn_of_wildcard_host(const struct sc_port_opts *opts)
+{
+	bool has_wildcard = false;
+
+	for (size_t i = 0; i < opts->hosts.count; i++) {
+		const char *host = opts->hosts.items[i];
+
+		has_wildcard |=
+			!strcmp(host, "0.0.0.0") || !strcmp(host, "::") || !strcmp(host, "[::]");
+	}
+	if (has_wildcard && !opts->listen_given && !getenv("LISTEN_FDS"))
+		sc_say(SC_WARNING,
+		       "--host only lists accepted Host headers, so this server stays on "
+		       "127.0.0.1; for all addresses, use --listen '*:PORT'");
+}
+
 int sc_port_opts_check(const struct sc_port_opts *opts, const char *tls, struct sc_err *err)
 {
 	if (!opts->cert != !opts->key) {
@@ -15,6 +32,7 @@ int sc_port_opts_check(const struct sc_port_opts *opts, const char *tls, struct 
 			   "it requires --%scert and --%skey", tls, tls);
 		return sc_err_next(err, "specify a server certificate, or omit --client-ca");
 	}
+	warn_of_wildcard_host(opts);
 	return 0;
 }
 
