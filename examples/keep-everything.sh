@@ -1,6 +1,6 @@
 #!/bin/sh
 # Capture a feed whose messages change shape, are truncated, or are not JSON. --map converts the expected messages
-# to rows, and --raw stores the others as text, so that they can be reprocessed later.
+# to rows that also hold the message, and --raw stores the others as text, so that all can be reprocessed later.
 set -eu
 # shellcheck source=examples/common
 . "$(dirname "$0")/common"
@@ -12,7 +12,7 @@ cat >"$work/frames" <<'F'
 pong
 {"event":"trade","data":{"id":2,"price":
 {"event":"trade","data":{"id":9007199254740993,"price":8.394607e4,"amount":1e-8}}
-{"event":"trade","data":{"id":3,"price":null,"amount":1}}
+{"event":"trade","data":{"id":3,"px":77.25,"amount":1}}
 {"event":"trade","data":{"id":4,"price":"12.5","amount":1}}
 F
 cat >"$work/schema.json" <<'S'
@@ -40,10 +40,11 @@ url=ws://127.0.0.1:$(jq .port "$work/ready")
 
 # [null,FRAME] is how this feed sends its frames; the greeting is the first one. select(...) drops nothing here: what is not a
 # trade gives no row, and goes to "raw".
+# shellcheck disable=SC2016 # $raw is a variable of jq
 sc-capture "$url/feed" --count 8 --stamp at --raw raw --map '
-	if type == "array" then .[1] | select(.event == "trade") | .data
+	if type == "array" then .[1] | select(.event == "trade") | tojson as $raw | .data
 		| if .price | type == "string" then .price |= tonumber else . end
-		| {id, price, amount}
+		| {id, price, amount, raw: $raw}
 	else empty end' 2>"$work/capture.err" 4>&- | sc-log append --quiet "$work/trades" 4>&- &
 capture=$!
 started "$capture"
@@ -54,10 +55,10 @@ wait "$capture"
 
 sc-log read "$work/trades" --payload | sed 's/"at":[0-9]*,//' | tee "$work/rows"
 [ "$(wc -l <"$work/rows")" -eq 8 ] || give_up "a message is missing"
-[ "$(grep -c '"raw":null' "$work/rows")" -eq 4 ] || give_up "expected four trade rows"
+[ "$(grep -vc '"id":null' "$work/rows")" -eq 4 ] || give_up "expected four trade rows"
 grep -q '^{"id":9007199254740993,"price":8.394607e4,"amount":1e-8,' "$work/rows" || give_up "a number was reformatted"
 grep -q 'pong' "$work/rows" || give_up "the text was not kept"
 
-# Later: the greeting and the rest, as they came.
-sc-log read "$work/trades" --where '.raw != null' --payload | jq -r .raw >"$work/kept"
-[ "$(wc -l <"$work/kept")" -eq 4 ] || give_up "expected four raw messages"
+# Later: recover the field that the feed has renamed.
+sc-log read "$work/trades" --where '.id and .price == null' --payload | jq '.raw | fromjson | .data.px' >"$work/kept"
+[ "$(cat "$work/kept")" = 77.25 ] || give_up "the renamed field was lost"
