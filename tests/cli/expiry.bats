@@ -37,6 +37,18 @@ outdate() { # COMMAND that copies t to old/t
 	sc-seal t --archive A
 }
 
+@test "each limit of the archive keeps a segment just inside it, and deletes one just outside" {
+	first_row() { sc-seal t --archive A --keep-archive "$1" && sc-catchup A/t --count 1 --payload; }
+	sc-log create t
+	for ages in '20 19' '10 3' '2 2' '1 1'; do # in days, of the first and last row of each segment
+		for age in $ages; do echo "[null,$((EPOCHSECONDS - age * DAY))000000,$age]"; done | sc-log append -q --mirror t
+		sc-seal t --force --archive A
+	done
+	[[ $(first_row 457h) == 20 && $(first_row 455h) == 10 && $(first_row 73h) == 10 ]]
+	bytes=$(find A/t -name '*.zst' -printf '%s\n' | paste -sd +)
+	[[ $(first_row $((bytes))B) == 10 && $(first_row $((bytes - 1))B) == 2 ]]
+}
+
 @test "a backup applies no limit to the archive" {
 	outdate sc-log backup t old/t
 	in_days 40 sc-seal old/t
