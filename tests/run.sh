@@ -22,8 +22,8 @@
 # "all" (no argument) is all but "previous"; SUITE/NAME runs the files of a suite whose
 # name contains NAME. SC_BUILD is the build folder (build; build/asan for a sanitized one).
 # What the tests run is first built there, with the flags that it remembers. Another tree's build is tested as it is.
-# After "previous", cli and interop/feeds omit the cases that they would only repeat.
-# --after says that TIER has just been run, so "previous" omits those of its cli cases that have not changed.
+# "previous" omits the cli cases that have not changed, if this run has all of cli, or --after names a TIER that has just run them.
+# After "previous", interop/feeds omits the cases that it would only repeat.
 # --case runs only the cases whose name contains TEXT, in files that have cases: bats, C and Python tests.
 # SC_TEST_LIMIT_S replaces the time limits of files and cases. SC_FAILED_LIST is a file to which the failures are appended.
 # SC_KEEP=1 keeps the directory of each file that fails, and prints its path.
@@ -75,7 +75,7 @@ all_tiers=quick,long,release
 tiers=$all_tiers
 column=plain
 previous=${SC_PREVIOUS:-$(<tests/released/last)}
-finished_tier=
+covered_tiers= # those in which today's cli cases run
 case_text=
 declare -a skips=() sets=() kept=()
 declare -A queued=() omitted_of=()
@@ -446,7 +446,7 @@ main() {
 		case $1:${2-} in
 		--tier:@(quick|long|release)*(,@(quick|long|release))) tiers=$2 ;;
 		--tier:all) tiers=$all_tiers ;;
-		--after:@(quick|long|release)) finished_tier=$2 ;;
+		--after:@(quick|long|release)) covered_tiers=$2 ;;
 		--asan:*)
 			column=asan
 			shift
@@ -466,6 +466,7 @@ main() {
 	local setup_runs=
 
 	[[ ${#wanted[@]} -gt 0 ]] || wanted=(all)
+	[[ $column != plain || " ${wanted[*]} " != *' '@(all|cli)' '* ]] || covered_tiers+=,$tiers
 	for word in "${wanted[@]}"; do
 		pattern='' matched=''
 		case $word in

@@ -95,12 +95,16 @@ runner() { env -i "${settings[@]}" PATH="${PATH//"$BATS_LIBEXEC:"/}" SC_PREVIOUS
 	[[ $output == *'it passes; delete its line'* ]]
 }
 
-@test "a case is not repeated after its released copy, unless it or the code around it has changed" {
+@test "today's case always runs, and its released copy only if it or the code around it has changed" {
 	release
 	run -0 runner --tier quick,long previous/cli cli
 	[[ ${lines[-1]} == '2 passed, 0 failed' ]]
 	run -0 runner previous/cli cli
-	[[ ${lines[-1]} == '2 passed, 0 failed' ]]
+	[[ ${lines[-1]} == '2 passed, 0 failed' && $output == 'ok   cli/a: 2 passed'* ]]
+	run -0 runner --tier long --after quick previous/cli all
+	[[ ${lines[-1]} == '1 passed, 0 failed' && $output != *previous/* ]]
+	run -0 runner previous/cli
+	[[ $output == 'ok   previous/cli/a: 2 passed'* ]]
 	sed -i 's/= 1/= 2/' tests/cli/a.bats
 	run -1 runner previous/cli cli
 	[[ ${lines[-1]} == '2 passed, 1 failed' ]]

@@ -73,12 +73,12 @@ unchanged_cases() { # SOURCE
 	cases_of <(blocks_of "$1" | grep -axFf <(blocks_of "$work/previous/$1") | grep -avxF -e "$reading" | tr '\r' '\n')
 }
 
-# Print the cases of the last release's cli file that --after's tier has run, with the same code and helpers.
+# Print the cases of the last release's cli file that today's copy covers, before or in this run, with the same code and helpers.
 finished_cases() { # cli/NAME
 	local source=tests/$1.bats file omitted
 
-	[[ -n $finished_tier && $1 == cli/* && -f $source ]] || return 0
-	tiers_select "$finished_tier" plain "$1" "$source" || return 0
+	[[ -n $covered_tiers && $1 == cli/* && -f $source ]] || return 0
+	tiers_select "$covered_tiers" plain "$1" "$source" || return 0
 	for file in $(helpers_of "$source"); do
 		has_same_context "$file" || return 0
 	done
@@ -89,13 +89,7 @@ finished_cases() { # cli/NAME
 twin_of() { # SUITE/NAME
 	local tree=previous
 
-	[[ -v omitted_of[previous/$1] ]] || return 1
-	case $1 in
-	cli/*) true ;;
-	interop/feeds)
-		[[ ! -v omitted_of[previous/upgraded/$1] ]] || tree=previous/upgraded
-		has_current_recipes "$work/$tree" && diff -rq -x __pycache__ {.,"$work/$tree"}/tests/interop/feeds >/dev/null
-		;;
-	*) false ;;
-	esac && echo "$tree/$1"
+	[[ $1 == interop/feeds && -v omitted_of[previous/$1] ]] || return 1
+	[[ ! -v omitted_of[previous/upgraded/$1] ]] || tree=previous/upgraded
+	has_current_recipes "$work/$tree" && diff -rq -x __pycache__ {.,"$work/$tree"}/tests/interop/feeds >/dev/null && echo "$tree/$1"
 }
