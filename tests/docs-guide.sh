@@ -4,7 +4,7 @@ set -euo pipefail
 cd "$(dirname "$0")/../man/guide"
 
 date=2027-01-01
-chapters=([0-9]*.md recipes.md service-tasks.md)
+chapters=([0-9]*.md recipes.md service-tasks.md originals.md)
 
 markdown() {
 	local file
@@ -31,13 +31,13 @@ for_terminal() {
 		s/^\.EX$/.RS 2\n&/
 		s/^\.EE$/&\n.RE\n.nh/
 		/^\.if [nt] \\$/ { N; d }
-		s/\\fC|\\f\(C[RB]|\\f\[C[RB]\]/\\fB/g
-		/^\./! { s/\\?-/\\-/g; s/'/\\(aq/g; s/\^/\\(ha/g; s/~/\\(ti/g }
 		/^\.TS/,/^\.TE/ {
 			s/ expand allbox;/;/
 			:cell
 			/^T\{/ { /T\}$/! { N; b cell }; s/T\{\n|\n?T\}//g }
 		}
+		s/\\fC|\\f\(C[RB]|\\f\[C[RB]\]/\\fB/g
+		/^\./! { s/\\?-/\\-/g; s/'/\\(aq/g; s/\^/\\(ha/g; s/~/\\(ti/g }
 	END
 }
 

@@ -88,12 +88,16 @@ heartbeats() { grep -c 'GET /trades .* 200' monitor.err; }
 	local segments
 
 	follow_guide 06-replay.md
+	for _ in 1 2; do sc-capture -q --log data/cut --source-cmd 'echo "{\"price\":1}"' --exit-on-close 1000; done
+	run -0 --separate-stderr python3 backtest.py data/cut
+	run -1 --separate-stderr python3 backtest.py data/cut --outages
+	# shellcheck disable=SC2154 # run sets stderr
+	[[ -z $output && $stderr == *'the replay has an outage'* ]]
 	echo '{"price":1}' | sc-log append --quiet data/trades
 	sc-seal data/trades --force --no-table
 	segments=(data/trades/sealed/*.zst)
 	truncate -s 20 "${segments[1]}"
 	run -1 --separate-stderr python3 backtest.py data/trades
-	# shellcheck disable=SC2154 # run sets stderr
 	[[ -z $output && $stderr == *'the replay is incomplete' ]]
 }
 
@@ -141,6 +145,16 @@ heartbeats() { grep -c 'GET /trades .* 200' monitor.err; }
 	follow_guide recipes.md 'More recipes' "${headings[@]}"
 }
 
+@test "a replay for a client takes its range from the URL, and runs nothing that is in it" {
+	printf '[null,%s000000,%s]\n' 1700000000 1 1700000100 2 1700000200 3 | sc-log append -q --create --mirror data/trades
+	guide print recipes.md 'Replay a feed to its own client' 1 | sed '/^websocketd/d' | sh
+	[[ $(PATH_INFO='/2023-11-14 22:14 UTC/@1700000150/100x' sh replay.sh) == 2 ]]
+	[[ $(PATH_INFO=///1000000x sh replay.sh | xargs) == '1 2 3' ]]
+	# shellcheck disable=SC2016 # it must stay text
+	PATH_INFO='/$(touch ran) --exec=touch ran' run -64 sh replay.sh
+	[[ ! -e ran ]]
+}
+
 @test "no line of an application ends its recording, or is changed" {
 	local heading="Record an application's output"
 
@@ -162,7 +176,7 @@ heartbeats() { grep -c 'GET /trades .* 200' monitor.err; }
 
 @test "every page has a test, and every link works" {
 	for page in "$SC_ROOT"/man/guide/*.md; do
-		grep -qF "${page##*/}" "$BATS_TEST_FILENAME" "$SC_TESTS/package/container.bash"
+		grep -qF "${page##*/}" "$BATS_TEST_FILENAME" "$SC_TESTS"/{package/container.bash,interop/originals.bats}
 	done
 	links_work "$SC_ROOT"
 }

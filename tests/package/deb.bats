@@ -117,6 +117,14 @@ start_recording() {
 	wait_for is_archived /var/backups/sc/trades 3
 }
 
+# The later steps would each wait a minute for an upload.
+move_archive() {
+	follow 'Move the archive to S3'
+	has root/etc/sc/serve '--ship 1m'
+	sed -i 's/--ship 1m/--ship/' root/etc/sc/serve
+	inside systemctl restart sc-serve
+}
+
 start_mocks() {
 	beside feed python3 "$SC_ROOT/examples/feed.py" 9001
 	beside s3 python3 "$SC_TESTS/interop/s3mock.py" --port 9000 --ready s3.ready
@@ -223,7 +231,7 @@ hit_start_limit() { inside journalctl -u "$1" | grep 'Start request repeated too
 	for block in 1 2 3 4 5; do
 		follow 'Manage tokens and certificates' $block
 	done
-	follow 'Move the archive to S3'
+	move_archive
 	wait_for inside sc-log check $log --max-unarchived 5s
 	get --cacert cert.pem -u ":$(<root/root/second.token)" https://sc.example.com:8765/metrics >metrics
 	[[ $(grep -c '_unusable 0$' metrics) -eq 2 ]]
@@ -290,7 +298,7 @@ check_proxy() {
 	start_recording
 	follow 'See that it works' 2
 	follow 'Monitor with Prometheus'
-	follow 'Move the archive to S3'
+	move_archive
 	wait_for prometheus_has 'sc_stream_maintenance_failing == 0'
 	wait_for no_alerts trades
 	check_wrong_credentials
