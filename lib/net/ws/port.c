@@ -11,8 +11,8 @@ static void warn_of_wildcard_host(const struct sc_port_opts *opts)
 	for (size_t i = 0; i < opts->hosts.count; i++) {
 		const char *host = opts->hosts.items[i];
 
-		has_wildcard |=
-			!strcmp(host, "0.0.0.0") || !strcmp(host, "::") || !strcmp(host, "[::]");
+		has_wildcard |= !strcmp(host, "0.0.0.0") || !strcmp(host, "::") ||
+				!strcmp(host, "[::]");
 	}
 	if (has_wildcard && !opts->listen_given && !getenv("LISTEN_FDS"))
 		sc_say(SC_WARNING,
