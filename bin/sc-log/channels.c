@@ -77,10 +77,13 @@ int channels_load(struct channels *c, const char *program, const char *path, str
 	int rc = sc_jq_compile(program, &c->program, err);
 
 	c->names.max = c->result.max = c->key.max = SIZE_MAX / 4;
-	if (rc == 0)
-		rc = sc_textfile_read(&file, path, "list of channels", LIST_BYTES, err);
+	if (rc < 0)
+		return sc_err_next(err, "give --channel a jq program, such as .stream");
+	rc = sc_textfile_read(&file, path, "list of channels", LIST_BYTES, err);
 	if (rc == 0)
 		rc = read_names(c, &file, err);
+	else if (!*sc_err_advice(err))
+		sc_err_next(err, "give --expect a file with one channel on each line");
 	sc_textfile_done(&file);
 	return rc;
 }
@@ -116,6 +119,7 @@ static void note_unlisted(struct channels *c, struct sc_span name)
 static int take_result(void *arg, struct sc_span result, struct sc_err *err)
 {
 	struct channels *c = arg;
+	struct channel *similar = NULL;
 	struct sc_span name;
 	int rc;
 
@@ -131,13 +135,16 @@ static int take_result(void *arg, struct sc_span result, struct sc_err *err)
 	     e = sc_table_find_next(e)) {
 		struct channel *channel = (struct channel *)e;
 
-		if (!channel->is_found && sc_span_equal(channel->name, name)) {
+		if (sc_span_equal(channel->name, name)) {
+			c->silent -= !channel->is_found;
 			channel->is_found = true;
-			c->silent--;
-		} else if (!channel->is_found && !channel->in_log) {
-			channel->in_log = sc_span_dup(name);
+			return 0;
 		}
+		if (!channel->is_found)
+			similar = channel;
 	}
+	if (similar && !similar->in_log)
+		similar->in_log = sc_span_dup(name);
 	if (c->silent == c->count && !c->seen[CHANNELS_SHOWN - 1])
 		note_unlisted(c, name);
 	return 0;
@@ -197,7 +204,9 @@ static void describe_log(const struct channels *c, struct sc_bytes *out)
 		put_name(i ? ", " : "; the log has channels such as ", sc_span_str(c->seen[i]),
 			 out);
 	if (!c->seen[0])
-		sc_bytes_putf(out, "; --channel gives no result for any row%s%.300s",
+		sc_bytes_putf(out,
+			      "; no row of that time has a channel, so the feed sends no data or "
+			      "--channel is wrong%s%.300s",
 			      c->failure.code ? ": " : "", c->failure.reason);
 }
 
@@ -233,24 +242,28 @@ void channels_test(struct channels *c, const char *path, int64_t max_age_ms, str
 	struct sc_bytes out = sc_bytes_fixed(v->doubt, sizeof(v->doubt) - 1);
 	struct sc_err err;
 
-	if (!c->count || h->problems[SC_PROBLEM_SILENT] || h->retired ||
-	    (is_young && !h->state.rows_before))
+	if (!c->count || h->problems[SC_PROBLEM_SILENT] || h->retired)
+		return;
+	c->is_too_early = is_young && !h->state.rows_before;
+	if (c->is_too_early)
 		return;
 	if (search(c, path, since_us, &err) < 0) {
 		sc_bytes_putf(&out, "cannot test the channels: %s", err.reason);
 		if (err.code == SC_E_DATA) /* its own advice is for a reader */
-			sc_bytes_putf(&out, "; repair the log with: sc-seal %s --scrub 0",
+			sc_bytes_putf(&out,
+				      "; repair the log with: sc-seal %s --scrub 0; if the rows "
+				      "are lost, this lasts until they are older than --max-age",
 				      SC_WORD(path));
 		return;
 	}
-	c->were_tested = !c->silent || !is_young;
+	c->were_tested = true;
 	if (!c->silent)
 		return;
 	describe(c, max_age_ms, &out);
 	if (is_young) {
-		sc_bytes_puts(&out,
-			      "; but some rows of that time may have been removed, so give "
-			      "sc-seal a longer --keep-local, or the check a shorter --max-age");
+		sc_bytes_puts(&out, "; but some rows of that time may have been removed, so give "
+				    "sc-seal or sc-log migrate a longer --keep-local, or the check "
+				    "a shorter --max-age");
 		return;
 	}
 	sc_bytes_puts(&out, "; correct the subscription or the list, or give a rare channel its "

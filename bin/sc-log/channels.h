@@ -19,6 +19,7 @@
 struct channels {
 	size_t count, silent;
 	bool were_tested;
+	bool is_too_early; /* the log is younger than the limit */
 	/* Private. */
 	struct sc_jq *program;
 	struct channel *listed;

@@ -18,6 +18,7 @@
 #include "sc-log.h"
 
 #define EMPTY_POLLS "no run of the source has given a row since then"
+#define TOO_EARLY "not tested until the log is as old as --max-age"
 #define LEVELS_WAIT_S 20
 #define PLAIN_WAIT_S \
 	240 /* outlasts the rebuild of a large index, and ends before the next cron job */
@@ -266,6 +267,7 @@ static void print_json(const char *path, const char *message, const struct resul
 	sc_jsonw_str(&w, "status", verdict_word(v));
 	sc_jsonw_str(&w, "log", path);
 	sc_jsonw_str(&w, "message", message);
+	channels_put(&r->channels, &w);
 	if (verdict_status(v) != CHECK_UNKNOWN) {
 		sc_jsonw_u64(&w, "rows", h->state.rows);
 		sc_jsonw_bool(&w, "retired", h->retired);
@@ -278,7 +280,6 @@ static void print_json(const char *path, const char *message, const struct resul
 			if (h->problems[i])
 				sc_jsonw_str(&w, NULL, sc_problem_word(i));
 		sc_jsonw_end(&w);
-		channels_put(&r->channels, &w);
 		sc_health_put(h, &w);
 	}
 	sc_jsonw_finish_line(&w);
@@ -298,6 +299,8 @@ static void print_result(const struct check_opts *o, const char *path, const str
 		sc_err_line(&v->failure, message, sizeof(message));
 	else
 		describe(o, &v->health, &r->losses, &text);
+	if (r->channels.is_too_early)
+		sc_bytes_puts(&text, "; channels are " TOO_EARLY);
 	if (r->reminder.code)
 		sc_bytes_putf(&text, "; %s, %s", r->reminder.reason, sc_err_advice(&r->reminder));
 	if (o->common.json) {
@@ -334,7 +337,7 @@ static void show_figures(const struct result *r)
 		display_field("channels", "%zu of %zu silent", r->channels.silent,
 			      r->channels.count);
 	else if (r->channels.count)
-		display_field("channels", "not tested");
+		display_field("channels", r->channels.is_too_early ? TOO_EARLY : "not tested");
 	display_field("backup", "%s", verdict_backup(&r->verdict, backup));
 	if (has_losses(&r->losses))
 		display_field("losses", "listed by sc-log info");

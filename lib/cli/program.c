@@ -435,7 +435,9 @@ static int report_surprises(const struct frame *f, const char *source, size_t co
 		if (uses[o - table].overridden)
 			sc_say(text ? SC_WARNING : SC_INFO,
 			       "%s repeats --%s: only the last value is used; %s", source, o->name,
-			       jq ? "combine the programs with '|' or 'and'" : "specify it once");
+			       jq ? "combine the programs with '|' or 'and', or for several "
+				    "results with ','"
+				  : "specify it once");
 		if (o->kind == SC_OPT_TIME && last &&
 		    sc_parse_time_differs_locally(last, sc_wall_us()))
 			sc_say(SC_NOTICE,

@@ -57,20 +57,23 @@ b_is_silent() { add 3000 '{"c":"a"}' '{"c":"b"}' && add 700 '{"c":"b"}' && add 1
 	printf '%s\n' a btc >list
 	run -2 check
 	says "the list has 'btc', but the log has 'BTC'"
+	echo BTC >>list
+	run -2 check
+	says "'btc'; correct"
 	echo other >list
 	run -2 check
 	says "the log has channels such as 'BTC', 'a';"
 	program=.absent run -2 check
-	says '--channel gives no result for any row;'
+	says 'no row of that time has a channel, so the feed sends no data or --channel is wrong;'
 	program='.c[0]' run -2 check
-	says 'gives no result for any row: Cannot index string with number'
+	says '--channel is wrong: Cannot index string with number'
 }
 
 @test "only this test is skipped for a log that is young, silent or retired" {
 	run -0 check
 	add 500 '{"c":"a"}'
 	run -0 check
-	[[ $output != *channels* && $(silent) == null ]]
+	[[ $output == *'; channels are not tested until the log is as old as --max-age |'* && $(silent) == null ]]
 	run -2 check --max-unarchived 1s
 	run -2 check --max-age 1m --json
 	jq -e '.failed == ["max-age"]' <<<"$output"
@@ -92,6 +95,7 @@ b_is_silent() { add 3000 '{"c":"a"}' '{"c":"b"}' && add 700 '{"c":"b"}' && add 1
 	run -3 check
 	says "UNKNOWN: t: 1 of 2 channels had no row in the last 10m: 'b'; but"
 	says 'a longer --keep-local, or the check a shorter --max-age'
+	[[ $(silent) == '["b"]' ]]
 	run -2 check --max-age 4m
 	add 1 '{"c":"a"}'
 	run -2 check --max-unarchived 1ms
@@ -119,6 +123,21 @@ b_is_silent() { add 3000 '{"c":"a"}' '{"c":"b"}' && add 700 '{"c":"b"}' && add 1
 	says 'sc-seal t --scrub 0'
 	sc-seal -q t --scrub 0
 	check
+}
+
+@test "lost rows stop the test until they are older than the limit" {
+	for age in 3000 400 300; do
+		add "$age" '{"c":"b"}'
+		sc-seal -q t --force
+	done
+	add 1 '{"c":"a"}'
+	segments=(t/sealed/*.zst)
+	rm "${segments[2]}"
+	sc-seal -q t --accept-loss
+	run -3 check --levels
+	says 'if the rows are lost, this lasts until they are older than --max-age'
+	run -2 check --levels --max-age 2m
+	says "had no row in the last 2m: 'b'"
 }
 
 @test "the list is read as people save it" {
@@ -149,7 +168,8 @@ b_is_silent() { add 3000 '{"c":"a"}' '{"c":"b"}' && add 700 '{"c":"b"}' && add 1
 	refused 64 '--expect requires --channel; give' sc-log check t --max-age 1m --expect list
 	refused 64 '--expect requires --max-age; give' sc-log check t --channel .c --expect list
 	refused 64 'check each log with its own list' sc-log check . --max-age 1m --channel .c --expect list
-	program='.c(' refused 3 'UNKNOWN: t: ' check
+	program='.c(' refused 3 'give --channel a jq program' check
+	refused 0 "for several results with ','" check --channel .d
 	printf '\r\n \n' >list
 	refused 3 'it is empty; write one channel on each line' check
 	seq 1000001 >list
@@ -157,7 +177,7 @@ b_is_silent() { add 3000 '{"c":"a"}' '{"c":"b"}' && add 700 '{"c":"b"}' && add 1
 	seq 1000000 >list
 	check
 	rm list
-	refused 3 "'list'" check
+	refused 3 "'list': No such file or directory; give --expect a file" check
 }
 
 @test "the guide's cron line reports a silent symbol, and is otherwise quiet" {
