@@ -74,7 +74,7 @@ part_large() {
 	step 'large differ' tests/queries/differ 1-10 --queries 500
 }
 
-part_model() { step model tests/model/run 1-100 --jobs "$(nproc)" --known tests/model/known.txt; }
+part_model() { step model tests/model/run 1-100 --jobs "$(nproc)"; }
 
 # Each commit has 100 seeds of its own, so nobody can choose them, and a failure can be repeated.
 part_search() {
