@@ -360,7 +360,7 @@ static int check(const struct serve_opts *o, struct sc_err *err)
 	if (!o->store)
 		sc_unused_warn(serve_options, o,
 			       "lease-ttl retry-for cache-size forward-timeout max-fork-copy",
-			       "--store");
+			       "--store s3://BUCKET/PREFIX");
 	if (!o->subscriptions)
 		sc_unused_warn(serve_options, o, "webhook-timeout max-subscriptions max-links",
 			       "--subscriptions");

@@ -43,8 +43,9 @@ servers=('sc-serve t' 'sc-broker --no-state' 'sc-streams streams')
 }
 
 @test "a store in memory has no name while it is served, and begins empty after a kill" {
-	ready server sc-streams --store memory --listen :0
+	ready server sc-streams --store memory --listen :0 --lease-ttl 5s
 	has server.err 'nothing is kept'
+	has server.err 'no effect without --store s3://'
 	curl -fsS -X PUT --json 1 "127.0.0.1:$port/v1/stream/a"
 	[[ $(curl -fsS "127.0.0.1:$port/v1/stream/a") == '[1]' ]]
 	curl -fsS "127.0.0.1:$port/health"

@@ -149,7 +149,7 @@ heartbeats() { grep -c 'GET /trades .* 200' monitor.err; }
 	printf '[null,%s000000,%s]\n' 1700000000 1 1700000100 2 1700000200 3 | sc-log append -q --create --mirror data/trades
 	guide print recipes.md 'Replay a feed to its own client' 1 | sed '/^websocketd/d' | sh
 	[[ $(PATH_INFO='/2023-11-14 22:14 UTC/@1700000150/100x' sh replay.sh) == 2 ]]
-	[[ $(PATH_INFO=///1000000x sh replay.sh | xargs) == '1 2 3' ]]
+	[[ $(PATH_INFO=/@1700000050/now/1000000x/ws/btcusdt@trade sh replay.sh | xargs) == '2 3' ]]
 	# shellcheck disable=SC2016 # it must stay text
 	PATH_INFO='/$(touch ran) --exec=touch ran' run -64 sh replay.sh
 	[[ ! -e ran ]]

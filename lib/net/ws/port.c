@@ -15,9 +15,8 @@ static void warn_of_wildcard_host(const struct sc_port_opts *opts)
 				!strcmp(host, "[::]");
 	}
 	if (has_wildcard && !opts->listen_given && !getenv("LISTEN_FDS"))
-		sc_say(SC_WARNING,
-		       "--host only lists accepted Host headers, so this server stays on "
-		       "127.0.0.1; for all addresses, use --listen '*:PORT'");
+		sc_say(SC_WARNING, "--host only lists accepted Host headers; to listen on all "
+				   "addresses, use --listen '*:PORT'");
 }
 
 int sc_port_opts_check(const struct sc_port_opts *opts, const char *tls, struct sc_err *err)
