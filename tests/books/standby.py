@@ -2,7 +2,7 @@
 
     standby.py SIMULATOR SEEDS [DIRECTORY]    with the recordings in DIRECTORY, or else with generated feeds
 
-Any finding fails. The simulator counts the messages that fall under a limit of sc-capture(1) apart, by the limit's name:
+Any finding fails, unless it is in KNOWN. The simulator counts the messages that fall under a limit of sc-capture(1) apart, by the limit's name:
 
     silent_everywhere  a channel stops on every connection
     silent_unpaired    a channel stops before it has reached a ready standby
@@ -27,6 +27,19 @@ Run = collections.namedtuple("Run", "seed moment fault target mode counts rows")
 VENUES_WITH_CHECKSUMS = ("kraken", "okx")
 LIMITS = ("silent_everywhere", "silent_unpaired", "silent_numbered", "late_channel", "recurring", "left_to_sequence")
 PING_MS, OPENING_MS, MINUTE_MS = 20_000, 10_000, 60_000
+# Recording, seed, run and finding. tests/known-faults.md explains them, under "In a capture's first 20 seconds".
+KNOWN = {
+    *(
+        ("bitfinex", 38, f"ready {fault} active standby", f"{harm} despite a ready standby")
+        for fault in ("cut", "stall", "freeze", "notice")
+        for harm in ("lost", "outage")
+    ),
+    ("bitfinex", 43, "connecting drop active alone", "missed outside an outage"),
+    ("bitfinex", 43, "connecting drop both standby", "missed outside an outage"),
+    ("bitfinex", 57, "connecting silence active standby", "repeated or out of order"),
+    ("bitfinex", 72, "trial notice both standby", "lost only with a standby"),
+    ("bitmex", 29, "connecting drop both standby", "repeated or out of order"),
+}
 
 
 def simulate(simulator, lines, *arguments):
@@ -84,15 +97,18 @@ def main():
         feeds = {path.name.split(".")[0].lower(): timed.recorded(path) for path in sorted(directory.glob("*.ws.*"))}
     else:
         feeds = timed.generated()
-    failures = []
+    found = set()
     for name, lines in feeds.items():
         runs = list(simulate(simulator, lines, 0, seeds))
         assert sum(run.counts["switches"] for run in runs) > seeds
-        failures += [f"{name} {' '.join(run[:5])}: {finding}" for run in runs for finding in findings(run, name != "rare")]
+        found |= {(name, int(run.seed), " ".join(run[1:5]), what) for run in runs for what in findings(run, name != "rare")}
         limits = collections.Counter(limit for run in runs for limit in LIMITS if run.counts[limit])
         print(f"{name}: {len(runs)} runs; with an unreported loss under a limit: {dict(limits)}")
         if name in VENUES_WITH_CHECKSUMS:
             check_books(simulator, lines, Recorded(directory, name))
+    expected = {(name, seed, *rest) for name, seed, *rest in KNOWN if directory and seed < seeds}
+    failures = ["{} {} {}: {}".format(*finding) for finding in sorted(found - expected)]
+    failures += ["{} {} {}: no longer '{}'; delete it from KNOWN".format(*finding) for finding in sorted(expected - found)]
     assert not failures, "\n".join(failures)
 
 
