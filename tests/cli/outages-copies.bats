@@ -52,11 +52,12 @@ stored() { # LOG TEXT: each outage as OFFSET:ENDED_MINUTE
 	{ pairs 1 && outage 1 2 2 && pairs 2 3; } >first
 	{ outage 1 5 2 && outage 1 3 2 && pairs 4; } >second
 	{ outage 1 5 2 && pairs 4; } >want
+	sed '1s/}}$/,"continued":true}}/' want >continued
 	for mode in --mirror --pairs --source=s; do
 		copy "$mode" t <first
 		copy "$mode" t <second
 		stored t 2:05
-		prints want sc-log read t --from 4 --outages
+		prints continued sc-log read t --from 4 --outages
 		rm -r t
 	done
 	pairs 1 2 3 | copy --mirror late

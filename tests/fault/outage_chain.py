@@ -121,6 +121,13 @@ def outages_in(lines: list) -> list[dict]:
     return [line["sc_outage"] for line in lines if isinstance(line, dict)]
 
 
+def unmarked(line: dict | list) -> dict | list:
+    """A reader that was restarted may omit `continued`."""
+    if isinstance(line, list):
+        return line
+    return {name: value for name, value in line["sc_outage"].items() if name != "continued"}
+
+
 def periods(outages: list[dict]) -> dict[tuple, int]:
     """The latest end of each outage."""
     return dict(sorted(((o["next_offset"], o["kind"], microseconds(o["began"])), microseconds(o["ended"])) for o in outages))
@@ -131,7 +138,10 @@ def check_script(run: Run, source: list) -> None:
     rows, known = [], []
     expected = periods(outages_in(source))
     for line in parse(run.text("got")):
-        known += outages_in([line])
+        for outage in outages_in([line]):
+            is_new = outage["kind"] != "gap" and all(o["began"] != outage["began"] for o in known if o["kind"] != "gap")
+            assert not (is_new and "continued" in outage), outage
+            known.append(outage)
         if isinstance(line, dict) or line in rows:
             continue
         rows.append(line)
@@ -156,8 +166,8 @@ async def seed(run: Run, number: int) -> None:
     def has_arrived() -> bool:
         for hop in hops:
             hop.check_running()
-        got = parse(run.text("got"))
-        return all(line in got for line in source)
+        got = [*map(unmarked, parse(run.text("got")))]
+        return all(unmarked(line) in got for line in source)
 
     run.feed.admit, run.feed.deliver = join_late, deliver
     for log in ("t", "m1", "m2"):

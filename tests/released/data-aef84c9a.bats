@@ -61,7 +61,7 @@ keeps_rows() { # LOG
 	for log in {,archive/}{revised,copied}; do
 		prints expected/outages sc-sql "$log" \
 			"SELECT kind, began, ended, next_offset, key, reason FROM log_outages WHERE next_offset = 61 ORDER BY ALL"
-		sc-catchup "$log" --outages >rows
+		sc-catchup "$log" --outages | sed '/"kind":"gap"/s/,"continued":true//' >rows # that release had no such member
 		prints expected/outage-lines grep -n sc_outage rows
 	done
 }
