@@ -75,8 +75,10 @@ static int copy_run(const struct sc_printed *p, int from, off_t end, int to, str
 {
 	char *data = sc_malloc(COPY_BYTES);
 	size_t len = 1;
-	int rc = data ? 0 : sc_err_nomem(err, "cannot write to");
+	int rc = 0;
 
+	if (!data)
+		return sc_err_nomem(err, "cannot write to");
 	for (off_t at = p->begun_bytes; rc == 0 && len && at < end; at += (off_t)len) {
 		const char *lf;
 

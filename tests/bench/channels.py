@@ -57,7 +57,8 @@ def measure(b: Any, name: str, seconds: int) -> dict[str, list[tuple[float, floa
         for case, names, status in (("healthy", NAMES, 0), ("silent", [*NAMES, "absent"], 2)):
             listed = Path(b.path("channels.txt"))
             listed.write_text("\n".join(names))
-            costs[case].append(cost([b.prog("sc-log"), "check", log, "--max-age", limit, "--channel", ".stream", "--expect", listed], status))
+            command = [b.prog("sc-log"), "check", log, "--max-age", limit, "--channel", ".stream", "--expect", listed]
+            costs[case].append(cost(command, status))
     shutil.rmtree(log)
     return costs
 
@@ -66,6 +67,7 @@ def bench_channels(b: Any, record: Report) -> None:
     short, long = measure(b, "short", SHORT_S), measure(b, "long", LONG_S)
     for case, limit in (("healthy", 0.1), ("silent", 1.5)):
         (cpu_ms, peak_mib), (long_ms, long_mib) = (zip(*costs[case], strict=True) for costs in (short, long))
-        record(f"check of 600 channels, {case}, CPU ms", "ms", cpu_ms, [ms for ms, _ in short["latest"]], "read --latest", limit, "less")
+        record(f"check of 600 channels, {case}, CPU ms", "ms", cpu_ms, [ms for ms, _ in short["latest"]],
+               "read --latest", limit, "less")
         record("the same on ten times the log, CPU ms", "ms", long_ms, cpu_ms, "the short log", None, "less")
         record("the same, peak MiB", "MiB", long_mib, peak_mib, "the short log", None, "less")

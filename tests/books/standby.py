@@ -2,7 +2,8 @@
 
     standby.py SIMULATOR SEEDS [DIRECTORY]    with the recordings in DIRECTORY, or else with generated feeds
 
-Any finding fails, unless it is in KNOWN. The simulator counts the messages that fall under a limit of sc-capture(1) apart, by the limit's name:
+Any finding fails, unless it is in KNOWN.
+The simulator counts the messages that fall under a limit of sc-capture(1) apart, by the limit's name:
 
     silent_everywhere  a channel stops on every connection
     silent_unpaired    a channel stops before it has reached a ready standby

@@ -3,7 +3,8 @@
     strategy.py SCRIPT [RECORDING]...
 
 Each recording, and a generated feed with numbers, is captured over five connections, with two reconnects, a stop and a kill
-between them. The script follows the log, follows sc-serve, and runs from cron, and at last gets a replay. All must print the same.
+between them. The script follows the log, follows sc-serve, and runs from cron, and at last gets a replay.
+All must print the same.
 """
 
 import concurrent.futures
@@ -35,7 +36,7 @@ def load(name):
 
 
 def play(name):
-    """The feed of the next connection. After the first and the third, it ends; after the others, it waits for the capture to end."""
+    """The next connection's feed. The first and the third then end; the others wait for the capture to end."""
     number = len(list(Path().glob("began.*")))
     Path(f"began.{number}").touch()
     messages, start = load(name), number * (LISTEN_S + DEAF_S)

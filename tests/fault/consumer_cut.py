@@ -131,10 +131,12 @@ def the_redirected_output_of_each_reader(folder):
 @lab.test
 def the_output_of_a_command_after_two_rotations(folder):
     disk = Disk(folder)
-    for n, (create, errors, work) in enumerate(itertools.product(("create", "nocreate"), ("", "2>&1"), ("cat", "tee -a work; sync work ."))):
+    variants = itertools.product(("create", "nocreate"), ("", "2>&1"), ("cat", "tee -a work; sync work ."))
+    for n, (create, errors, work) in enumerate(variants):
         disk.shell(f"""umask 022; mkdir {n}; cd {n}; PATH=$PATH:/usr/sbin
             printf '%s\\n' "$PWD/out {{" 'rotate 2' {create} compress '}}' >conf
-            sc-log read -q ../data/trades --cursor c --exec '[ $SC_OFFSET = 1 ] || logrotate -f -s state conf; {work}' >>out {errors}""")
+            sc-log read -q ../data/trades --cursor c \
+                --exec '[ $SC_OFFSET = 1 ] || logrotate -f -s state conf; {work}' >>out {errors}""")
         disk.cut()
         disk.expect(f"{n}/c", ["3"])
         disk.expect(f"{n}/work", [] if work == "cat" else LINES)

@@ -52,8 +52,8 @@ PROGRAMS = {
 
 def silent(log, program, names, limit_s):
     Path("list").write_text("\n".join(names))
-    done = subprocess.run(["sc-log", "check", log, "--json", "--max-age", f"{limit_s}s", "--channel", program, "--expect", "list"],
-                          capture_output=True, check=False)
+    done = subprocess.run(["sc-log", "check", log, "--json", "--max-age", f"{limit_s}s",
+                           "--channel", program, "--expect", "list"], capture_output=True, check=False)
     found = json.loads(done.stdout)["silent_channels"]
     assert done.returncode == (2 if found else 0), done
     return found
@@ -75,7 +75,8 @@ def check_variant(messages, program, names, removed, repeats):
             if kept:
                 lines.append(f"[null,{start_us + int((repeat + share) * REPEAT_S * 10**6)},{kept}]\n")
     subprocess.run(["sc-log", "append", "-q", "--create", "--mirror", "t"], input="".join(lines), text=True, check=True)
-    for step, log in ("true", "t"), ("sc-catchup t --times | sc-log append -q --create --mirror copy", "copy"), ("sc-seal -q --force t", "t"):
+    mirror = "sc-catchup t --times | sc-log append -q --create --mirror copy"
+    for step, log in ("true", "t"), (mirror, "copy"), ("sc-seal -q --force t", "t"):
         subprocess.run(["sh", "-c", step], check=True)
         found = silent(log, program, names, REPEAT_S * 3 // 2)
         assert found == ([removed] if removed else []), (program, removed, repeats, step, found)
@@ -88,7 +89,8 @@ def recordings(directory):
         found = re.findall(r"^([\d.]+): (.*)", next(Path(directory).glob(f"{venue}.ws.*")).read_text(), re.M)
         first, last = float(found[0][0]), float(found[-1][0])
         values = [json.loads(text) for _, text in found]
-        messages = [((float(at) - first) / (last - first), text, value, channels_of(value)) for (at, text), value in zip(found, values, strict=True)]
+        messages = [((float(at) - first) / (last - first), text, value, channels_of(value))
+                    for (at, text), value in zip(found, values, strict=True)]
         names = sorted(set().union(*(channels for *_, channels in messages)))
         assert len(names) > 2, venue
         check_variant(messages, program, names, None, 0)

@@ -89,7 +89,8 @@ class Kraken(Mock):
         await self.acknowledge({"method": "subscribe", "success": True})
 
     def row(self, n):
-        return '{"channel":"book","type":"update","data":[{"symbol":"BTC/USD","bids":[{"price":45283.50,"qty":0.00001000}],"checksum":%d}]}' % n
+        return ('{"channel":"book","type":"update","data":[{"symbol":"BTC/USD",'
+                '"bids":[{"price":45283.50,"qty":0.00001000}],"checksum":%d}]}' % n)
 
 
 def rpc_error(code, cause):
