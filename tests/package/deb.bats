@@ -122,6 +122,7 @@ move_archive() {
 	follow 'Move the archive to S3'
 	has root/etc/sc/serve '--ship 1m'
 	sed -i 's/--ship 1m/--ship/' root/etc/sc/serve
+	inside systemctl reset-failed sc-serve # systemd allows five starts in ten seconds
 	inside systemctl restart sc-serve
 }
 
