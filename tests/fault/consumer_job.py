@@ -183,6 +183,8 @@ class Job:
             part = [line for line in data.decode().split("\n")[:-1] if not (self.case.joined and line.startswith("sc-"))]
             repeated = next((n for n in range(1, len(part) + 1) if lines[-n:] == part[:n]), 0) * self.case.sink.startswith("exec")
             rows = {line.partition(",")[0] for line in part[:repeated]}
+            if self.case.fault == "rotate-full":  # a restart also repeats the outage before its first row
+                rows = {row for row in rows if row.startswith("[")}
             assert len(rows) <= (BATCH_ROWS if self.case.sink == "exec-rows" else 1), f"a rotation repeated {rows}"
             lines += part[repeated:]
         return lines

@@ -1,8 +1,11 @@
 #!/usr/bin/env bats
 # sc-log check --expect on real recordings, which SC_FEEDS names, and with the recipes' programs (feeds/channels.py).
 # setup: socketio
+# run: limit 900
 
 load ../lib/common
+
+export BATS_TEST_TIMEOUT=900
 
 setup() { sc_setup; }
 teardown() { sc_teardown; }
