@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "base/netfs.h"
 #include "base/sys.h"
 #include "log/log_internal.h"
 #include "store/store.h"
@@ -189,27 +190,6 @@ bool sc_log_explain_directory(const char *path, int code, const char *tried, str
 	sc_err_next(err, "specify a log in it, such as %s", SC_WORD(list.paths[0]));
 	sc_log_list_done(&list);
 	return true;
-}
-
-const char *sc_netfs_name(uint64_t type)
-{
-	/* statfs(2), and linux/magic.h for the later ones */
-	static const struct {
-		uint32_t type;
-		const char *name;
-	} known[] = {
-		{ 0x6969, "NFS" },        { 0x517b, "SMB" },       { 0xff534d42, "CIFS" },
-		{ 0xfe534d42, "SMB2" },   { 0x5346414f, "AFS" },   { 0x6b414653, "AFS" },
-		{ 0x73757245, "Coda" },   { 0x00c36400, "Ceph" },  { 0x01021997, "9P" },
-		{ 0x0bd00bd0, "Lustre" }, { 0x47504653, "GPFS" },  { 0x7461636f, "OCFS2" },
-		{ 0x01161970, "GFS2" },   { 0x65735546, "FUSE" },  { 0x564c, "NCP" },
-		{ 0x19830326, "BeeGFS" }, { 0xaad7aaea, "PanFS" },
-	};
-
-	for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++)
-		if (known[i].type == (uint32_t)type)
-			return known[i].name;
-	return NULL;
 }
 
 int sc_netfs_check(const char *path, struct sc_err *err)

@@ -605,8 +605,6 @@ int sc_trim_held(struct sc_log *log, uint64_t before, int64_t *ret_held_us, stru
 void sc_recover_sweep(struct sc_log *log, const struct sc_state *state);
 
 /* directory.c: file systems whose locks, mappings and notices do not reach other machines. */
-/* "NFS" for a file system that other machines write too (statfs f_type), or NULL. */
-const char *sc_netfs_name(uint64_t type);
 int sc_netfs_check(const char *path, struct sc_err *err);
 
 /* migrate.c: a sc_schema_held_fn for the rows from FROM on, or from the first that can have a guess. */

@@ -8,6 +8,7 @@
 #include "../archive/archive_help.h"
 
 #include "base/clock.h"
+#include "base/netfs.h"
 #include "log/follow.h"
 #include "log/log_internal.h"
 
@@ -515,6 +516,18 @@ TEST(network_file_systems)
 	CHECK(sc_netfs_name(0x9123683e) == NULL); /* btrfs */
 	CHECK(sc_netfs_name(0x58465342) == NULL); /* xfs */
 	CHECK(sc_netfs_name(0x794c7630) == NULL); /* overlay */
+}
+
+TEST(only_known_file_systems_are_local)
+{
+	CHECK(sc_netfs_type_is_local(0xef53));                /* ext4 */
+	CHECK(sc_netfs_type_is_local(0xffffffff9123683eull)); /* Btrfs, where f_type is signed */
+	CHECK(sc_netfs_type_is_local(0x794c7630));            /* overlayfs */
+	CHECK(!sc_netfs_type_is_local(0x6969));               /* NFS */
+	CHECK(!sc_netfs_type_is_local(0x65735546));           /* FUSE */
+	/* vboxsf is not local, and appends to it are not refused either. */
+	CHECK(!sc_netfs_type_is_local(0x786f4256));
+	CHECK(sc_netfs_name(0x786f4256) == NULL);
 }
 
 TEST(create_refusals)
