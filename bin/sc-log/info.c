@@ -581,6 +581,11 @@ static int describe_log(const char *path, bool json, struct overview *list, stru
 		rc = sc_log_usage(log, &usage, err);
 	if (rc == 0 && (json || !list || display_is_terminal()))
 		read_health(log, list != NULL, &archive.verdict);
+	if (archive.verdict.failed && archive.verdict.failure.code == SC_E_BUSY) {
+		*err = archive.verdict
+			       .failure; /* a mount shows old files, so the figures are unsure */
+		rc = SC_E_BUSY;
+	}
 	if (rc == 0)
 		read_archive(log, state.floor, &archive);
 	if (rc == 0 && (json || !list))

@@ -127,6 +127,7 @@ int sc_read_file(const char *path, struct sc_bytes *buf, struct sc_err *err)
 	sc_bytes_clear(buf);
 	if (fd < 0)
 		return failed(err, SC_E_IO, "cannot read", path);
+	sc_file_renew(fd);
 	rc = sc_read_fd(fd, path, buf, err);
 	close(fd);
 	return rc;
@@ -356,6 +357,14 @@ bool sc_stat_same(const struct stat *a, const struct stat *b)
 {
 	return a->st_dev == b->st_dev && a->st_ino == b->st_ino && a->st_size == b->st_size &&
 	       a->st_mtim.tv_sec == b->st_mtim.tv_sec && a->st_mtim.tv_nsec == b->st_mtim.tv_nsec;
+}
+
+void sc_file_renew(int fd)
+{
+	struct statx renewed;
+
+	(void)statx(fd, "", AT_EMPTY_PATH | AT_STATX_FORCE_SYNC, STATX_SIZE | STATX_MTIME,
+		    &renewed);
 }
 
 bool sc_file_is_named(int fd)

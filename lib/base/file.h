@@ -53,6 +53,8 @@ void sc_replace_sweep(const char *path);
 struct stat;
 /* Whether they describe one file, unchanged. */
 bool sc_stat_same(const struct stat *a, const struct stat *b);
+/* After an open: asks the server of a network mount for the size, at which a read would otherwise end. */
+void sc_file_renew(int fd);
 /*
  * Whether FD's file still has a name. Unlike fstat, it asks for no timestamps, which since Linux 6.13
  * makes the next write update the inode and can cost the next fdatasync one more device write.

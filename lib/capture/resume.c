@@ -349,13 +349,18 @@ static int read_history(struct sc_resume *r, struct sc_history *history, struct 
 
 /*
  * A killed appender may leave a complete commit that readers see only after the next appender has
- * recovered it. Resuming before those rows would store them twice.
+ * recovered it. Resuming before those rows would store them twice. A reader without the writers'
+ * index finds that commit itself, and must not act as an appender.
  */
 static void recover_log(struct sc_resume *r, const char *path)
 {
 	struct sc_log *log = NULL;
+	const bool shares_index = sc_log_open(path, SC_LOG_READ, &log, NULL) == 0 &&
+				  sc_log_shares_index(log);
 
-	if (sc_log_open(path, SC_LOG_APPEND, &log, NULL) == SC_E_NOAUTH)
+	sc_log_close(log);
+	log = NULL;
+	if (shares_index && sc_log_open(path, SC_LOG_APPEND, &log, NULL) == SC_E_NOAUTH)
 		sc_events_warning(r->events,
 				  "--resume-from has no write access to recover the log, so the "
 				  "last rows of a killed appender may be repeated");

@@ -6,9 +6,11 @@
 
 #include "base/advice.h"
 #include "base/file.h"
+#include "base/netfs.h"
 #include "base/owner.h"
 #include "json/scan.h"
 #include "log/log_internal.h"
+#include "log/mount.h"
 #include "log/stored.h"
 #include "store/store.h"
 
@@ -218,8 +220,10 @@ int sc_log_open_folder(struct sc_log *log, struct sc_err *err)
 	int code;
 
 	log->dir_fd = open(log->path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	if (log->dir_fd >= 0)
+	if (log->dir_fd >= 0) {
+		log->is_local = sc_netfs_is_local(log->path);
 		return 0;
+	}
 	code = errno == ENOENT || errno == ENOTDIR ? SC_E_NOLOG
 	       : errno == EACCES                   ? SC_E_NOAUTH
 						   : SC_E_IO;
@@ -296,7 +300,7 @@ int sc_log_or_gone(const struct sc_log *log, int rc, struct sc_err *err)
 {
 	if (rc != SC_E_DATA && rc != SC_E_IO)
 		return rc;
-	return sc_log_gone(log, err) < 0 ? SC_E_NOLOG : rc;
+	return sc_log_gone(log, err) < 0 ? SC_E_NOLOG : sc_mount_or_stale(log, rc, err);
 }
 
 int sc_log_find_folder(struct sc_log *log, struct sc_err *err)
@@ -315,5 +319,6 @@ int sc_log_find_folder(struct sc_log *log, struct sc_err *err)
 	sc_close(&old);
 	log->folders++;
 	log->has_looked = false;
+	log->summaries.count = 0;
 	return 1;
 }

@@ -4,6 +4,7 @@
 
 #include "base/file.h"
 #include "log/log_internal.h"
+#include "log/mount.h"
 
 #define CHUNK (16u << 10)
 #define TRIES 16
@@ -157,24 +158,24 @@ static int journal_spot(struct sc_log *log, uint64_t offset, uint64_t sealed, st
 static int spot_from_files(struct sc_log *log, uint64_t offset, struct sc_spot *spot,
 			   struct sc_err *err)
 {
-	struct sc_tier *tier = NULL;
+	struct sc_sealed segment = { .first = 0 };
 	uint64_t sealed = 0;
 	int rc = sc_tier_relist(log, err);
 
-	for (size_t i = 0; rc == 0 && !tier && i < log->listed.count; i++) {
+	for (size_t i = 0; rc == 0 && !segment.first && i < log->listed.count; i++) {
 		const struct sc_tier_name *n = &log->listed.items[i];
 
 		if (n->last < offset)
 			sealed = MAX(sealed, n->last);
 		else
-			rc = sc_tier_open(log, n->first, n->last, &tier, err);
+			rc = sc_tier_summarize(log, n, &segment, err);
 		rc = rc == SC_E_DATA ? 0 : rc;
 	}
-	if (!tier)
+	if (rc == SC_E_NOLOG)
+		log->is_listing_kept = false;
+	if (!segment.first)
 		return rc < 0 ? rc : journal_spot(log, offset, sealed, spot, err);
-	*spot = (struct sc_spot){ .sealed = true, .begin = sc_segment_info(tier->segment)->first };
-	sc_tier_note(sc_segment_info(tier->segment), &spot->segment);
-	sc_tier_close(tier);
+	*spot = (struct sc_spot){ .sealed = true, .begin = segment.first, .segment = segment };
 	return 1;
 }
 
@@ -230,7 +231,7 @@ int sc_find_spot(struct sc_log *log, uint64_t offset, struct sc_spot *ret_spot, 
 out:
 	if (rc == 1)
 		*ret_spot = spot;
-	return rc;
+	return sc_mount_or_stale(log, rc, err);
 }
 
 bool sc_find_unindexed(struct sc_log *log, uint64_t offset, struct sc_sealed *ret_segment)
@@ -257,8 +258,10 @@ static bool same_file(const struct sc_spot *a, const struct sc_spot *b)
 int sc_find_moved(struct sc_log *log, uint64_t offset, struct sc_spot *spot, struct sc_err *err)
 {
 	struct sc_spot now;
-	int rc = sc_find_spot(log, offset, &now, err);
+	int rc;
 
+	log->is_listing_kept = false;
+	rc = sc_find_spot(log, offset, &now, err);
 	if (rc != 1)
 		return rc;
 	/* the index forgets a file before it is removed */

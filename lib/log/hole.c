@@ -10,6 +10,7 @@
 #include "base/plural.h"
 #include "log/format/ranges.h"
 #include "log/log_internal.h"
+#include "log/mount.h"
 #include "log/reader.h"
 #include "log/stored.h"
 
@@ -358,11 +359,13 @@ static bool may_have_losses(const struct sc_log *log, uint64_t name, const struc
 {
 	/* A recovery does that to a damaged journal. The other causes are rare, or a seal follows. */
 	const bool was_ended_early = bounds->following && bounds->end < log->settings.journal_bytes;
+	/* No recovery of ours has ended the active journal if it is damaged. */
+	const bool is_unrecovered = !bounds->following && !sc_log_shares_index(log);
 	char path[PATH_MAX];
 	struct stat st;
 
 	sc_journal_path(log, name, path);
-	return was_ended_early || !bounds->joined || stat(path, &st) < 0 ||
+	return was_ended_early || is_unrecovered || !bounds->joined || stat(path, &st) < 0 ||
 	       (uint64_t)st.st_size < bounds->end;
 }
 
@@ -403,7 +406,7 @@ int sc_hole_list(struct sc_log *log, struct sc_hole **ret_holes, size_t *ret_cou
 	}
 	if (rc < 0) {
 		free(h.items);
-		return rc;
+		return sc_mount_or_stale(log, rc, err);
 	}
 	*ret_holes = h.items;
 	*ret_count = h.count;

@@ -16,6 +16,7 @@
 #include "base/file.h"
 #include "base/suspend.h"
 #include "log/log_internal.h"
+#include "log/mount.h"
 #include "log/record.h"
 
 #define NEW_INDEX "index.mdb.new"
@@ -65,60 +66,51 @@ static int committed_state(struct sc_log *log, struct sc_state *ret_state, struc
 
 void sc_index_close(struct sc_log *log)
 {
+	struct sc_record last;
+
+	/* The directory may have been replaced, and only this record has the other writers' commits. */
+	if (log->mode == SC_LOG_APPEND && log->state_fd >= 0 &&
+	    sc_record_read(log->state_fd, &last) && sc_record_names_open_index(log, &last))
+		sc_record_remember(log, &last.state);
 	sc_kv_close(log->kv);
 	log->kv = NULL;
 	sc_close(&log->state_fd);
 	log->state_writable = false;
 	log->scanned.next = 0;
+	log->is_listing_kept = false;
 }
 
 /*
- * Does a whole commit that chains to the index's end stand behind it, or a journal that it does
- * not know? Then the index is older than the files (restored from a backup). If rows of the active
- * journal are lost, the index is kept: a repair needs its counts, sources and producers.
+ * Is the index older than the files, as after a restore, a lost write or a killed appender? If rows of
+ * the active journal are lost, the index is kept: a repair needs its counts, sources and producers.
  */
 static int index_is_behind(struct sc_log *log, const struct sc_state *state, struct sc_err *err)
 {
 	struct sc_names names = { NULL, 0 };
-	struct sc_walk walk;
-	struct sc_block block;
-	struct sc_hash prev = state->hash;
-	const char *data;
+	char path[PATH_MAX];
 	struct stat st;
-	bool has_newer, has_fewer;
-	int fd = -1, rc = sc_journal_list(log, &names, NULL, err);
+	int rc = sc_journal_passes(log, state, err);
 
-	if (rc < 0)
+	if (rc != 0)
 		return rc;
-	sc_walk_init(&walk);
-	has_newer = names.count && names.items[names.count - 1] > state->journal;
-	has_fewer = names.count < state->journals; /* they were sealed since, or lost */
+	sc_journal_path(log, state->journal, path);
+	if (stat(path, &st) < 0 || (uint64_t)st.st_size < state->end)
+		return state->last < state->journal; /* a rebuild replaces one without rows */
+	rc = sc_journal_list(log, &names, NULL, err);
+	if (rc == 0)
+		rc = names.count < state->journals; /* they were sealed since, or lost */
 	sc_journal_list_done(&names);
-	if (has_newer)
-		return 1;
-	rc = sc_journal_open(log, state->journal, false, &fd, err);
-	if (rc < 0 && rc != SC_E_NOLOG)
-		return rc;
-	if (rc < 0 || fstat(fd, &st) < 0 || (uint64_t)st.st_size < state->end) {
-		rc = state->last < state->journal; /* a rebuild replaces one without rows */
-		goto out;
-	}
-	rc = has_fewer;
-	if (has_fewer)
-		goto out;
-	sc_walk_start(&walk, log, state->journal, fd, state->end, (uint64_t)st.st_size, 4096);
-	while (sc_walk_next(&walk, SC_WALK_CHECK, &block, &data, NULL) == 1 &&
-	       sc_hash_same(&block.prev, &prev)) {
-		prev = block.hash;
-		if (!block.more) {
-			rc = 1;
-			break;
-		}
-	}
-out:
-	sc_walk_done(&walk);
-	sc_close(&fd);
 	return rc;
+}
+
+static bool can_build(const struct sc_log *log)
+{
+	char path[PATH_MAX];
+
+	if (!sc_log_may_repair(log) || snprintf(path, sizeof(path), "%s/journal", log->path) < 0)
+		return false;
+	return faccessat(AT_FDCWD, log->path, W_OK | X_OK, AT_EACCESS) == 0 &&
+	       faccessat(AT_FDCWD, path, W_OK | X_OK, AT_EACCESS) == 0;
 }
 
 /*
@@ -157,12 +149,15 @@ static int check_index(struct sc_log *log, const struct sc_record *record, struc
 	 * restored */
 	if (state.floor < log->settings.floor.offset || state.next < log->settings.next)
 		return 0;
-	if (log->mode == SC_LOG_APPEND) {
+	if (sc_record_has_gone_back(log, &state))
+		return 0;
+	/* A commit beyond the index may not be synced, so only a rebuild may show it. */
+	if (log->mode == SC_LOG_APPEND || can_build(log)) {
 		rc = index_is_behind(log, &state, err);
 		if (rc != 0)
 			return rc < 0 ? rc : 0;
 	}
-	if (state.change > record->state.change) {
+	if (state.change > record->state.change && sc_log_may_repair(log)) {
 		/* a reader that has outlived a reboot must not vouch for the index from before it */
 		if (!sc_record_ours(log, record))
 			return 0;
@@ -255,21 +250,25 @@ static int open_scanned(struct sc_log *log, struct sc_err *err)
 	return 0;
 }
 
-static bool can_build(const struct sc_log *log)
+/* Under the exclusive lock. Unless the index is REQUIRED, a full disk leaves the handle without one. */
+static int rebuild_or_scan(struct sc_log *log, bool required, struct sc_err *err)
 {
-	char path[PATH_MAX];
+	struct sc_err why = { 0 };
+	const int rc = sc_index_rebuild(log, &why);
+	const bool reads_files = rc == 1 || (rc == SC_E_NOAUTH && log->mode == SC_LOG_READ) ||
+				 (rc < 0 && !required && sc_log_no_space(&why));
 
-	if (snprintf(path, sizeof(path), "%s/journal", log->path) < 0)
-		return false;
-	return faccessat(AT_FDCWD, log->path, W_OK | X_OK, AT_EACCESS) == 0 &&
-	       faccessat(AT_FDCWD, path, W_OK | X_OK, AT_EACCESS) == 0;
+	if (rc < 0 && err)
+		*err = why;
+	if (!reads_files)
+		return rc;
+	sc_index_close(log);
+	return open_scanned(log, err);
 }
 
-/* Unless the index is REQUIRED, a full disk leaves the handle without one. */
-static int open_index(struct sc_log *log, bool required, struct sc_err *err)
+static int open_or_repair(struct sc_log *log, bool required, struct sc_err *err)
 {
 	bool exclusive = log->mode == SC_LOG_APPEND;
-	struct sc_err why = { 0 };
 	int rc;
 
 	for (;;) {
@@ -290,20 +289,36 @@ static int open_index(struct sc_log *log, bool required, struct sc_err *err)
 			break;
 		}
 		if (exclusive) {
-			rc = sc_index_rebuild(log, &why);
-			if (rc < 0 && err)
-				*err = why;
-			if ((rc == SC_E_NOAUTH && log->mode == SC_LOG_READ) ||
-			    (rc < 0 && !required && sc_log_no_space(&why))) {
-				sc_index_close(log);
-				rc = open_scanned(log, err);
-			}
+			rc = rebuild_or_scan(log, required, err);
 			break;
 		}
 		exclusive =
 			true; /* not an upgrade in one step: another process may be first, so look again */
 	}
 	unlock(log);
+	return rc;
+}
+
+/* Even opening LMDB writes its lock file, which is safe only on the writers' own mount. */
+static int open_without_repair(struct sc_log *log, struct sc_err *err)
+{
+	int rc = 0;
+
+	if (sc_mount_has_writers(log) && (rc = lock(log, LOCK_SH, err)) == 0) {
+		rc = try_open(log, false, err);
+		unlock(log);
+	}
+	if (rc != 0)
+		return rc;
+	sc_index_close(log);
+	return sc_mount_open(log, err);
+}
+
+static int open_index(struct sc_log *log, bool required, struct sc_err *err)
+{
+	const int rc = sc_log_may_repair(log) ? open_or_repair(log, required, err)
+					      : open_without_repair(log, err);
+
 	if (rc < 0)
 		sc_index_close(log);
 	else
@@ -324,6 +339,18 @@ static int recover_into(struct sc_log *log, struct sc_kv *kv, struct sc_recovery
 	return rc < 0 ? rc : sc_recover(log, r, err);
 }
 
+/*
+ * A copy may only lack files that are still to arrive. A synchronizer could carry its reader's repair
+ * back to the log, where a new journal would hide the later rows.
+ */
+static bool must_leave_copy(const struct sc_log *log, const struct sc_recovery *r)
+{
+	const bool needs_repair = r->needs_journal || r->torn || r->settings_changed;
+
+	return log->mode == SC_LOG_READ && r->is_copy && needs_repair;
+}
+
+/* As sc_index_rebuild. */
 static int fill_index(struct sc_log *log, const char *path, struct sc_recovery *r,
 		      struct sc_err *err)
 {
@@ -333,6 +360,8 @@ static int fill_index(struct sc_log *log, const char *path, struct sc_recovery *
 	if (rc < 0)
 		return rc;
 	rc = recover_into(log, kv, r, err);
+	if (rc == 0 && must_leave_copy(log, r))
+		rc = 1;
 	if (rc == 0 && r->needs_journal) {
 		rc = sc_recover_journal(log, r, err);
 		sc_kv_abort(&r->txn);
@@ -381,6 +410,7 @@ int sc_index_rebuild(struct sc_log *log, struct sc_err *err)
 	struct sc_recovery r = { .txn = NULL };
 	int rc;
 
+	SC_EXPECT(sc_log_may_repair(log));
 	sc_index_close(log);
 	sc_journal_close(log);
 	rc = sc_settings_refresh(log, err);
@@ -399,7 +429,7 @@ int sc_index_rebuild(struct sc_log *log, struct sc_err *err)
 		rc = sc_settings_put(log, err);
 	if (rc == 0)
 		rc = swap_index(log, fresh, err);
-	if (rc < 0) {
+	if (rc != 0) {
 		unlink(fresh);
 		unlink(fresh_lock);
 		return rc;
@@ -494,6 +524,19 @@ static bool may_retry(const struct sc_log *log, struct attempts *attempts)
 			   : ++attempts->failures < FAILURES_MAX;
 }
 
+/* The handle has scanned the files, and is without an index. Is the result still the log's state? */
+static bool scan_is_current(struct sc_log *log)
+{
+	struct sc_record r = { .check = log->distrusted };
+
+	if (!sc_log_may_repair(log))
+		return true; /* sc_mount_poll has renewed it */
+	if (sc_record_open(log, &r, NULL) == 1)
+		return false; /* somebody has made an index */
+	sc_close(&log->state_fd);
+	return log->mode != SC_LOG_READ || r.check == log->distrusted; /* or a copy was refreshed */
+}
+
 int sc_index_now(struct sc_log *log, struct sc_state *ret_state, struct sc_err *err)
 {
 	struct attempts attempts = { 0, 0 };
@@ -504,6 +547,11 @@ int sc_index_now(struct sc_log *log, struct sc_state *ret_state, struct sc_err *
 		return committed_state(log, ret_state, err);
 
 	for (;;) {
+		rc = sc_log_may_repair(log) ? 0 : sc_mount_poll(log, err);
+		if (rc < 0)
+			return sc_log_or_gone(log, rc, err);
+		if (rc == 1)
+			sc_index_close(log);
 		if (log->state_fd >= 0 && sc_file_is_named(log->state_fd) && !sc_log_moved(log) &&
 		    sc_record_read(log->state_fd, &r) && sc_record_is_current(log, &r)) {
 			*ret_state = r.state;
@@ -513,13 +561,14 @@ int sc_index_now(struct sc_log *log, struct sc_state *ret_state, struct sc_err *
 			return 0;
 		}
 		if (log->state_fd < 0 && log->scanned.next) {
-			/* read only, no index so far: has somebody made one by now? */
-			if (sc_record_open(log, &r, NULL) == 1)
+			if (scan_is_current(log)) {
+				*ret_state = log->scanned;
+				log->active = log->scanned.journal;
+				apply_settings(log, ret_state);
+				return 0;
+			}
+			if (log->state_fd >= 0)
 				continue;
-			sc_close(&log->state_fd);
-			*ret_state = log->scanned;
-			apply_settings(log, ret_state);
-			return 0;
 		}
 		if (!may_retry(log, &attempts))
 			break;
@@ -536,15 +585,14 @@ int sc_index_now(struct sc_log *log, struct sc_state *ret_state, struct sc_err *
 static bool still_ours(struct sc_log *log, const struct sc_state *state)
 {
 	struct sc_record r;
-	uint64_t dev, ino;
 
 	if (!sc_file_is_named(log->state_fd) || !sc_record_read(log->state_fd, &r))
 		return false;
 	/* sc_index_bypass in a process with another boot id removes the index, but not the record */
 	if (faccessat(log->dir_fd, SC_INDEX_FILE, F_OK, 0) < 0 && errno == ENOENT)
 		return false;
-	sc_kv_identity(log->kv, &dev, &ino);
-	return r.dev == dev && r.ino == ino && record_confirms(&r, state);
+	return sc_record_names_open_index(log, &r) && record_confirms(&r, state) &&
+	       !sc_record_has_gone_back(log, state);
 }
 
 int sc_index_begin(struct sc_log *log, struct sc_kv_txn **ret_txn, struct sc_state *ret_state,
@@ -556,6 +604,7 @@ int sc_index_begin(struct sc_log *log, struct sc_kv_txn **ret_txn, struct sc_sta
 	bool ours, retries = true;
 	int rc;
 
+	SC_EXPECT(sc_log_may_repair(log));
 	while (retries) {
 		if (!log->kv) {
 			rc = open_again(log, true, err);
@@ -607,6 +656,7 @@ int sc_index_bypass(struct sc_log *log, struct sc_state *ret_state, struct sc_er
 	size_t first;
 	int rc = lock(log, LOCK_EX, err);
 
+	SC_EXPECT(sc_log_may_repair(log));
 	if (rc < 0)
 		return rc;
 	sc_index_close(log);
@@ -675,6 +725,7 @@ int sc_index_end(struct sc_log *log, struct sc_kv_txn **txn, const struct sc_sta
 		return rc;
 	}
 	log->journal_new = false;
+	sc_record_remember(log, state);
 	if (sc_record_write(log, state, err) < 0) {
 		char path[PATH_MAX];
 

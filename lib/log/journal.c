@@ -11,6 +11,7 @@
 #include "base/advice.h"
 #include "base/file.h"
 #include "log/log_internal.h"
+#include "log/mount.h"
 
 #define ZERO_STEP_MIN (64u << 10)
 #define ZERO_STEP_MAX (1u << 20)
@@ -103,15 +104,54 @@ int sc_journal_open(const struct sc_log *log, uint64_t name, bool write, int *re
 		    struct sc_err *err)
 {
 	char path[PATH_MAX];
+	int rc;
 
+	SC_EXPECT(!write || sc_log_may_repair(log));
 	sc_journal_path(log, name, path);
-	return sc_log_open_rows("journal", path, write, ret_fd, err);
+	rc = sc_log_open_rows("journal", path, write, ret_fd, err);
+	if (rc == 0 && sc_mount_is_foreign(log))
+		sc_file_renew(*ret_fd);
+	return rc;
+}
+
+static bool has_commit_after(struct sc_walk *walk, const struct sc_state *state)
+{
+	struct sc_hash prev = state->hash;
+	struct sc_block block;
+	const char *data;
+
+	while (sc_walk_next(walk, SC_WALK_CHECK, &block, &data, NULL) == 1 &&
+	       sc_hash_same(&block.prev, &prev)) {
+		if (!block.more)
+			return true;
+		prev = block.hash;
+	}
+	return false;
+}
+
+int sc_journal_passes(const struct sc_log *log, const struct sc_state *state, struct sc_err *err)
+{
+	struct sc_names names = { NULL, 0 };
+	struct sc_walk walk;
+	bool has_newer;
+	int rc = sc_journal_list(log, &names, NULL, err);
+
+	has_newer = names.count && names.items[names.count - 1] > state->journal;
+	sc_journal_list_done(&names);
+	if (rc < 0 || has_newer)
+		return rc < 0 ? rc : 1;
+	rc = sc_walk_open(&walk, log, state->journal, state->end, INT64_MAX, 4096, err);
+	if (rc == 0)
+		rc = has_commit_after(&walk, state);
+	sc_walk_close(&walk);
+	return rc == SC_E_NOLOG ? 0 : rc;
 }
 
 int sc_journal_remove(const struct sc_log *log, uint64_t name, struct sc_err *err)
 {
 	char path[PATH_MAX];
 
+	SC_EXPECT(sc_log_may_repair(log));
 	sc_journal_path(log, name, path);
 	if (sc_sys_unlink(path) == 0 || errno == ENOENT)
 		return 0;
@@ -303,6 +343,7 @@ int sc_journal_begin(struct sc_log *log, struct sc_state *state, struct sc_span 
 	struct sc_block block = { .first = 0 };
 	int rc = make_anchor(log, state, checkpoint, &block, err), fd;
 
+	SC_EXPECT(sc_log_may_repair(log));
 	if (rc < 0)
 		return rc;
 	sc_journal_path(log, state->next, path);

@@ -175,6 +175,7 @@ void sc_log_done(struct sc_log *log)
 	sc_bytes_done(&log->ext);
 	sc_bytes_done(&log->places);
 	sc_tier_list_done(&log->listed);
+	free(log->summaries.items);
 	free(log->path);
 }
 
@@ -203,7 +204,14 @@ static int set_path(struct sc_log *log, const char *path, struct sc_err *err)
 int sc_log_init(struct sc_log *log, const char *path, struct sc_err *err)
 {
 	log_init(log);
+	log->mode = SC_LOG_REPAIR; /* it is no reader, and cannot append yet */
 	return set_path(log, path, err);
+}
+
+bool sc_log_may_repair(const struct sc_log *log)
+{
+	/* A log that was forced onto a network file system can be written through a mount of this one. */
+	return log->mode != SC_LOG_READ || (log->is_local && !log->settings.network_ok);
 }
 
 /* Two that create the same log at once: the second one waits here, and then sees what is there. */
@@ -276,6 +284,7 @@ static int open_log(struct sc_log *log, const char *path, bool redo, struct sc_e
 {
 	int rc = set_path(log, path, err);
 
+	sc_boot_id(log->boot);
 	if (rc == 0)
 		rc = sc_log_open_folder(log, err);
 	if (rc == 0)
@@ -284,7 +293,6 @@ static int open_log(struct sc_log *log, const char *path, bool redo, struct sc_e
 		rc = sc_netfs_check(log->path, err);
 	if (rc < 0)
 		return rc;
-	sc_boot_id(log->boot);
 	rc = redo ? sc_index_redo(log, err) : sc_index_open(log, err);
 	if (rc == 0)
 		rc = take_schema(log, err); /* journals may know a newer one than log.json */
@@ -362,6 +370,11 @@ void sc_log_close(struct sc_log *log)
 		return;
 	sc_log_done(log);
 	free(log);
+}
+
+bool sc_log_shares_index(const struct sc_log *log)
+{
+	return log->state_fd >= 0;
 }
 
 const char *sc_log_path(const struct sc_log *log)

@@ -50,6 +50,8 @@ enum sc_log_mode { SC_LOG_READ, SC_LOG_APPEND, SC_LOG_REPAIR };
 int sc_log_open(const char *path, enum sc_log_mode mode, struct sc_log **ret_log,
 		struct sc_err *err);
 void sc_log_close(struct sc_log *log);
+/* Does it use the writers' index? Otherwise it reads the files of a copy, or through another mount. */
+bool sc_log_shares_index(const struct sc_log *log);
 
 /* sc_err_on for this log, after sc_err_set. */
 int sc_log_err(const struct sc_log *log, struct sc_err *err);

@@ -138,10 +138,21 @@ struct sc_tier_names {
 	uint64_t strangers;
 };
 
+struct sc_sealed_list {
+	struct sc_sealed *items;
+	size_t count, cap;
+};
+/* See log/mount.h. */
+struct sc_mount {
+	uint64_t check;           /* the checksum of the last record that the reader has used or passed, or 0 */
+	bool is_settled;          /* the files matched that record when the log was opened */
+};
+
 struct sc_log {
 	char *path;
 	char name[NAME_MAX + 1];
-	enum sc_log_mode mode;
+	enum sc_log_mode mode;    /* SC_LOG_READ or SC_LOG_APPEND once it is open */
+	bool is_local;            /* its directory is on a file system that is known to be local */
 	bool tolerant;            /* go on although rows are missing: trim and reindex, by hand */
 	bool forgave;             /* and they are */
 	bool accepts_loss;        /* reindex: record the missing rows as given up */
@@ -163,9 +174,13 @@ struct sc_log {
 	bool locked;              /* between sc_index_begin and its end: the index stays the one that is open */
 	bool defers_suspend;      /* while it holds the directory's lock, or waits for it */
 	struct sc_state scanned;  /* then this was found in the files */
+	struct sc_mount mount;
+	struct sc_state acknowledged; /* the latest state that a writer knows to have been published */
 	uint64_t active;          /* the active journal at the last sc_index_now; its file may be missing */
 	struct sc_tier_names listed; /* see sc_tier_relist */
 	struct stat listed_stat;  /* of their directory; zeros if they may not be used again */
+	bool is_listing_kept;     /* through a mount: they are used until the record shows a change */
+	struct sc_sealed_list summaries; /* through a mount: of the segments that it has opened, in order */
 	/* appending */
 	int journal_fd;
 	uint64_t journal;         /* its name */
@@ -180,6 +195,11 @@ struct sc_log {
 /* No log yet: a handle that knows its PATH and has buffers; sc_log_done releases what it holds. */
 int sc_log_init(struct sc_log *log, const char *path, struct sc_err *err);
 void sc_log_done(struct sc_log *log);
+/*
+ * May this handle repair the log, that is, write a journal, the index or log.json? A writer may. A
+ * reader may only where its lock is known to stop every writer; otherwise it uses log/mount.h.
+ */
+bool sc_log_may_repair(const struct sc_log *log);
 
 /* append.c */
 /*
@@ -205,7 +225,7 @@ int sc_log_open_folder(struct sc_log *log, struct sc_err *err);
 int sc_log_find_folder(struct sc_log *log, struct sc_err *err);
 /* Rows are missing: does who opened it want to go on all the same? */
 bool sc_log_forgives(struct sc_log *log);
-/* RC, or SC_E_NOLOG and its words when damage or a failure comes of a log that is gone. */
+/* RC, or SC_E_NOLOG and its words when damage or a failure comes of a log that is gone; or as sc_mount_or_stale. */
 int sc_log_or_gone(const struct sc_log *log, int rc, struct sc_err *err);
 /* sc_err_sys with errno, then sc_err_on. Returns the code even if ERR is NULL. */
 int sc_log_sys_err(struct sc_err *err, int code, const char *tried, const char *kind, const char *path);
@@ -246,6 +266,8 @@ void sc_journal_list_done(struct sc_names *names);
 /* Open for reading: SC_E_NOLOG when it is not there. */
 int sc_journal_open(const struct sc_log *log, uint64_t name, bool write, int *ret_fd,
 		struct sc_err *err);
+/* 1: a whole commit that chains to the end of STATE follows it, or a later journal does; 0. */
+int sc_journal_passes(const struct sc_log *log, const struct sc_state *state, struct sc_err *err);
 /* A journal that is not there is no error. The removal is durable after sc_journal_sync_dir. */
 int sc_journal_remove(const struct sc_log *log, uint64_t name, struct sc_err *err);
 int sc_journal_sync_dir(const struct sc_log *log, struct sc_err *err);
@@ -360,6 +382,7 @@ struct sc_recovery {
 	uint64_t torn;            /* a journal that was being made and holds nothing: to unlink; 0 = none */
 	bool needs_journal;       /* the active one is damaged or missing: TXN has only sources and producers */
 	bool settings_changed;    /* log->settings has a later schema, or other holes, than log.json */
+	bool is_copy;             /* index.state names another file than this index.mdb */
 };
 int sc_recover(struct sc_log *log, struct sc_recovery *r, struct sc_err *err);
 /* Creates the journal that R needs, after which the recovery must be repeated. */
@@ -433,7 +456,10 @@ void sc_index_abort(struct sc_log *log, struct sc_kv_txn **txn);
  * every process rebuilds it or reads the files. Release the lock with sc_index_abort.
  */
 int sc_index_bypass(struct sc_log *log, struct sc_state *ret_state, struct sc_err *err);
-/* Under the exclusive lock; afterwards the index is open. */
+/*
+ * Under the exclusive lock; afterwards the index is open. 1, and nothing has changed: this is a reader
+ * of a copy, which would need a repair of other files than the index.
+ */
 int sc_index_rebuild(struct sc_log *log, struct sc_err *err);
 /* By hand: lock, rebuild, unlock. */
 int sc_index_redo(struct sc_log *log, struct sc_err *err);
@@ -467,6 +493,11 @@ int sc_tier_missing(const struct sc_log *log, uint64_t first, uint64_t last, str
 int sc_tier_each(const struct sc_log *log,
 		 int (*each)(void *arg, const struct sc_segment_info *info, struct sc_err *err), void *arg,
 		 struct sc_err *err);
+/* 0 and what a segment's file says of it, or as sc_tier_open. Through a mount, a file is opened only once. */
+int sc_tier_summarize(struct sc_log *log, const struct sc_tier_name *name, struct sc_sealed *ret_sealed,
+		      struct sc_err *err);
+/* Keeps SEALED for that, if the handle reads through a mount. */
+void sc_tier_remember(struct sc_log *log, const struct sc_sealed *sealed);
 /* The segments in RANGE of the index or, without one, of the folder, into an array to be freed. */
 int sc_tier_held(struct sc_log *log, struct sc_segments_range range, struct sc_sealed **ret_items,
 		size_t *ret_count, struct sc_err *err);

@@ -4,6 +4,7 @@
 
 #include "base/search.h"
 #include "log/log_internal.h"
+#include "log/mount.h"
 
 #define TRIES 16
 
@@ -132,7 +133,7 @@ int sc_find_row(struct sc_log *log, const struct sc_state *state, uint64_t offse
 	found.block.appended_us = sc_log_time(log, found.offset, found.block.appended_us);
 	if (rc == 1)
 		*ret_found = found;
-	return rc;
+	return sc_mount_or_stale(log, rc, err);
 }
 
 int sc_find_held(struct sc_log *log, const struct sc_state *state, uint64_t offset, bool accepted,
@@ -287,7 +288,7 @@ int sc_log_offset_at(struct sc_log *log, int64_t when_us, uint64_t *ret_offset, 
 			break;
 	}
 	if (rc != 0)
-		return rc == 1 ? 0 : rc;
+		return rc == 1 ? 0 : sc_mount_or_stale(log, rc, err);
 	return time_in_journals(log, &state, when_us, low, ret_offset, err);
 }
 

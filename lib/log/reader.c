@@ -15,6 +15,7 @@
 #include "base/file.h"
 #include "log/hole.h"
 #include "log/log_internal.h"
+#include "log/mount.h"
 
 /* Includes the header of a full block, which would otherwise be read twice. */
 #define CHUNK (SC_BLOCK_BODY_MAX + 4096)
@@ -337,6 +338,13 @@ static int advance(struct sc_reader *reader, struct sc_err *err)
 	}
 	if (rc < 0)
 		return rc;
+	if (end > reader->walk.limit && sc_mount_is_foreign(reader->log)) {
+		/* Until the journal is opened again, the mount shows the zeros that it has cached. */
+		rc = enter(reader, &state, reader->journal, reader->walk.pos, err);
+		if (rc == SC_E_NOLOG)
+			reader->journal = 0; /* it was sealed just now */
+		return rc < 0 && rc != SC_E_NOLOG ? rc : 1;
+	}
 	if (end > reader->walk.limit) {
 		reader->walk.limit = end;
 		reader->journal_next = next ? next : state.next;
@@ -440,8 +448,9 @@ int sc_reader_next(struct sc_reader *reader, size_t max_bytes, struct sc_run *re
 	if (reader->rest.rows == 0) {
 		int rc = next_block(reader, err);
 
+		/* A mount can fail a read of a file that its server has deleted. */
 		if (rc != 1)
-			return rc;
+			return rc == SC_E_IO ? sc_log_or_gone(reader->log, rc, err) : rc;
 	}
 	sc_run_take(&reader->rest, reader->rest.compressed ? 0 : max_bytes, ret_run);
 	ret_run->appended_us = sc_log_time(reader->log, ret_run->last, ret_run->appended_us);

@@ -26,6 +26,20 @@ struct sc_record {
 
 /* true: a whole record. */
 bool sc_record_read(int fd, struct sc_record *ret_record);
+/*
+ * The same by its name, since a mount renews its cache only when a file is opened. The record must be
+ * of this log, if log.json was read. *RET_WRITTEN, unless NULL, gets the time of any file of that name.
+ */
+bool sc_record_fetch(const struct sc_log *log, struct sc_record *ret_record, time_t *ret_written);
+/* It names the index that the handle has open. */
+bool sc_record_names_open_index(const struct sc_log *log, const struct sc_record *r);
+/*
+ * It names this boot, and index.mdb as this mount shows it. The numbers of the file alone prove
+ * nothing, because two clients of one server can have the same.
+ */
+bool sc_record_is_of_this_mount(const struct sc_log *log, const struct sc_record *r);
+/* There is an index.mdb, but not the one that it names, so this directory is a copy. */
+bool sc_record_is_copied(const struct sc_log *log, const struct sc_record *r);
 /* It names this log, and the boot id of this handle. */
 bool sc_record_ours(const struct sc_log *log, const struct sc_record *r);
 /*
@@ -44,5 +58,9 @@ bool sc_record_is_current(const struct sc_log *log, const struct sc_record *r);
 int sc_record_open(struct sc_log *log, struct sc_record *ret_record, struct sc_err *err);
 /* Publish STATE for the index that is open. */
 int sc_record_write(struct sc_log *log, const struct sc_state *state, struct sc_err *err);
+/* A writer remembers that STATE was published, in case an older copy takes the log's place. */
+void sc_record_remember(struct sc_log *log, const struct sc_state *state);
+/* STATE ends before one that the handle remembers, so it would assign offsets again. */
+bool sc_record_has_gone_back(const struct sc_log *log, const struct sc_state *state);
 
 #endif

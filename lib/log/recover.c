@@ -10,13 +10,10 @@
  * After damage behind it a new journal is started, whose anchor counts the lost rows, and they become
  * such a hole too. Only if the log's end or its sources are unknown does that wait for reindex.
  */
-#include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include "base/advice.h"
 #include "base/file.h"
@@ -323,6 +320,8 @@ static int scan_tail(struct scan *s)
 	bool has_failed_here;
 
 	if (rc == 0 && s->known.journal == state->journal && is_behind(s)) {
+		/* Another writer may have appended to an older copy. Its rows stay. */
+		s->known.end = MAX(s->known.end, state->end + SC_BLOCK_HEAD);
 		rc = pass_damage(s, s->known.end, s->known.last + 1);
 		adopt_known(s);
 		if (rc == 0)
@@ -371,6 +370,7 @@ static int take_segment(void *arg, const struct sc_segment_info *info, struct sc
 	int rc;
 
 	sc_tier_note(info, &entry);
+	sc_tier_remember(s->log, &entry);
 	sc_log_segment_path(s->log, &entry, path);
 	rc = check_join(s, entry.rows_before, &info->tie.before, "segment", path);
 	if (rc < 0)
@@ -736,17 +736,16 @@ static void note_holes(struct scan *s)
 static void read_known(struct scan *s)
 {
 	struct sc_record record;
-	char path[PATH_MAX];
-	int fd;
 
-	sc_log_file(s->log, path, SC_STATE_FILE);
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	if (fd >= 0 && sc_record_read(fd, &record) &&
-	    !strncmp(record.stream_id, s->log->settings.stream_id, sizeof(record.stream_id))) {
+	if (sc_record_fetch(s->log, &record, NULL)) {
 		s->known = record.state;
 		s->known_is_exact = sc_record_ours(s->log, &record);
+		s->r->is_copy = sc_record_is_copied(s->log, &record);
 	}
-	sc_close(&fd);
+	if (sc_record_has_gone_back(s->log, &s->known)) {
+		s->known = s->log->acknowledged;
+		s->known_is_exact = true;
+	}
 }
 
 int sc_recover(struct sc_log *log, struct sc_recovery *r, struct sc_err *err)

@@ -1,8 +1,11 @@
 /* recover_write.c: the writes after which a log can continue from what recover.c has found. */
 #include <stdlib.h>
+#include <sys/stat.h>
 
 #include "base/file.h"
 #include "log/log_internal.h"
+
+#define SET_BACK_S 2 /* FAT and some synchronizers count times in steps of two seconds */
 
 int sc_recover_journal(struct sc_log *log, struct sc_recovery *r, struct sc_err *err)
 {
@@ -20,6 +23,36 @@ int sc_recover_journal(struct sc_log *log, struct sc_recovery *r, struct sc_err 
 	if (rc == 0)
 		rc = sc_journal_begin(log, &r->state, sc_bytes_span(&log->ext), err);
 	sc_journal_close(log);
+	return rc;
+}
+
+static bool set_modified(int fd, struct timespec modified)
+{
+	return futimens(fd, (struct timespec[]){ { .tv_nsec = UTIME_OMIT }, modified }) == 0;
+}
+
+/*
+ * Writes the bytes that the journal already has, without making it look newer: a synchronizer would
+ * replace the log's journal with that of a copy. A reader dates a copy's journal back instead. rsync
+ * compares whole seconds, and then repeats the transfer, in case it has missed a later write.
+ */
+static int rewrite(struct sc_log *log, const struct sc_recovery *r, struct sc_span commit,
+		   struct sc_err *err)
+{
+	const bool reads_copy = log->mode == SC_LOG_READ && r->is_copy;
+	struct stat before;
+	const bool may_set_time = fstat(log->journal_fd, &before) == 0 &&
+				  set_modified(log->journal_fd, before.st_mtim);
+	int rc;
+
+	/* Only its owner can set a file's time. No sync of ours has failed on a copied file. */
+	if (reads_copy && !may_set_time)
+		return 0;
+	rc = sc_journal_write(log, commit.data, commit.len, r->tail, err);
+	if (reads_copy)
+		before.st_mtim.tv_sec -= SET_BACK_S;
+	if (may_set_time)
+		(void)set_modified(log->journal_fd, before.st_mtim);
 	return rc;
 }
 
@@ -47,7 +80,7 @@ int sc_recover_settle(struct sc_log *log, const struct sc_recovery *r, struct sc
 	if (rc == 0 && got < len)
 		rc = sc_walk_damage(log, r->state.journal, r->tail, r->state.next - 1, err);
 	if (rc == 0)
-		rc = sc_journal_write(log, buf, len, r->tail, err);
+		rc = rewrite(log, r, sc_span(buf, len), err);
 	if (rc == 0)
 		rc = sc_journal_sync(log, err);
 	free(buf);

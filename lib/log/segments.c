@@ -10,6 +10,7 @@
 #include "base/file.h"
 #include "base/search.h"
 #include "log/log_internal.h"
+#include "log/mount.h"
 
 #define ATTEMPTS 16 /* a seal or a trim may remove a listed file */
 #define TIDY_KEY SC_SPAN("tidy")
@@ -33,7 +34,7 @@ int sc_segments_list(struct sc_log *log, struct sc_segments_range range,
 	}
 	for (size_t i = 0; rc == 0 && i < *ret_count; i++)
 		fix_times(log, &(*ret_items)[i]);
-	return rc;
+	return rc == SC_E_NOLOG ? sc_mount_or_stale(log, rc, err) : rc;
 }
 
 /* 1 and a read transaction if the log is large; 0. */
@@ -103,7 +104,7 @@ static int around_in_files(struct sc_log *log, int64_t when_us, uint64_t low,
 	if (rc < 0)
 		return rc;
 	*ret_range = SC_SEGMENTS_FROM(0, SIZE_MAX);
-	if (names->count <= SC_SEGMENTS_SHARE)
+	if (names->count <= (sc_mount_is_foreign(log) ? SC_MOUNT_SEGMENTS_FEW : SC_SEGMENTS_SHARE))
 		return 0;
 	late = SC_SEARCH(i, names->count,
 			 !file_is_early(log, &names->items[i], when_us, low, &in_doubt));

@@ -380,6 +380,7 @@ static int promote_copy(const struct sc_log *log, struct sc_err *err)
 {
 	char copy[PATH_MAX], path[PATH_MAX];
 
+	SC_EXPECT(sc_log_may_repair(log));
 	sc_log_file(log, copy, SC_LOG_SETTINGS_COPY);
 	sc_log_file(log, path, SC_LOG_SETTINGS);
 	if (sc_sys_rename(copy, path) < 0)
@@ -395,6 +396,7 @@ int sc_settings_write(const struct sc_log *log, const struct sc_settings *s, str
 	struct sc_bytes text;
 	int rc;
 
+	SC_EXPECT(sc_log_may_repair(log));
 	sc_log_file(log, path, SC_LOG_SETTINGS);
 	sc_bytes_init(&text, SC_SETTINGS_MAX);
 	rc = sc_settings_text(s, false, &text, err);

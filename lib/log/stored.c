@@ -62,6 +62,8 @@ static int read_once(const struct sc_layout_file *file, const char *path, const 
 	sc_bytes_clear(text);
 	if (fd < 0 && (errno == ENOENT || errno == ENOTDIR))
 		return SC_STORED_ABSENT;
+	if (fd >= 0)
+		sc_file_renew(fd);
 	rc = fd < 0 ? sc_log_sys_err(&why, sc_log_denied_or(SC_E_IO), "cannot read", "file", path)
 		    : sc_read_fd(fd, path, text, &why);
 	sc_close(&fd);

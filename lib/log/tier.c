@@ -10,11 +10,14 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 #include <unistd.h>
 #include <xxhash.h>
 
 #include "base/file.h"
+#include "base/search.h"
 #include "log/log_internal.h"
+#include "log/mount.h"
 
 #define SETTLED_S 2 /* until then, a directory may change again without getting a new time */
 
@@ -85,16 +88,21 @@ int sc_tier_relist(struct sc_log *log, struct sc_err *err)
 	const struct stat *then = &log->listed_stat;
 	struct stat now = { .st_ino = 0 };
 	char path[PATH_MAX];
+	int rc;
 
+	if (log->is_listing_kept)
+		return 0;
 	sc_log_file(log, path, SC_SEALED_DIR);
-	if (log->listed.count > SC_SEGMENTS_SHARE && stat(path, &now) == 0 &&
-	    now.st_ino == then->st_ino && now.st_ctime == then->st_ctime)
+	if (!sc_mount_is_foreign(log) && log->listed.count > SC_SEGMENTS_SHARE &&
+	    stat(path, &now) == 0 && now.st_ino == then->st_ino && now.st_ctime == then->st_ctime)
 		return 0;
 	log->listed_stat = now.st_ctime + SETTLED_S <= sc_wall_us() / 1000000
 				   ? now
 				   : (struct stat){ .st_ino = 0 };
 	sc_tier_list_done(&log->listed);
-	return sc_tier_list(log, &log->listed, err);
+	rc = sc_tier_list(log, &log->listed, err);
+	log->is_listing_kept = rc == 0 && sc_mount_is_foreign(log);
+	return rc;
 }
 
 void sc_tier_list_done(struct sc_tier_names *names)
@@ -195,9 +203,55 @@ int sc_tier_missing(const struct sc_log *log, uint64_t first, uint64_t last, str
 	return sc_log_or_gone(log, SC_E_DATA, err);
 }
 
-static int each_from(const struct sc_log *log, uint64_t from,
-		     int (*each)(void *arg, const struct sc_segment_info *info, struct sc_err *err),
-		     void *arg, struct sc_err *err)
+/* Where NAME is in log->summaries, or would be. */
+static size_t summary_at(const struct sc_log *log, const struct sc_tier_name *name)
+{
+	const struct sc_sealed *items = log->summaries.items;
+
+	return SC_SEARCH(i, log->summaries.count, items[i].first >= name->first);
+}
+
+void sc_tier_remember(struct sc_log *log, const struct sc_sealed *sealed)
+{
+	struct sc_sealed_list *all = &log->summaries;
+	size_t at;
+
+	if (all->count > 2 * log->scanned.segments + SC_SEGMENTS_SHARE && log->scanned.next)
+		all->count = 0; /* most of those segments are gone */
+	if (!sc_mount_is_foreign(log) || SC_ARRAY_RESERVE(all->items, all->cap, all->count + 1) < 0)
+		return;
+	at = summary_at(log, &(struct sc_tier_name){ sealed->first, sealed->last });
+	if (at == all->count || all->items[at].first != sealed->first)
+		memmove(all->items + at + 1, all->items + at,
+			(all->count++ - at) * sizeof(*sealed));
+	all->items[at] = *sealed;
+}
+
+int sc_tier_summarize(struct sc_log *log, const struct sc_tier_name *name,
+		      struct sc_sealed *ret_sealed, struct sc_err *err)
+{
+	const size_t at = summary_at(log, name);
+	const struct sc_sealed *known = at < log->summaries.count ? &log->summaries.items[at]
+								  : NULL;
+	struct sc_tier *tier = NULL;
+	int rc;
+
+	if (known && known->first == name->first && known->last == name->last) {
+		*ret_sealed = *known;
+		return 0;
+	}
+	rc = sc_tier_open(log, name->first, name->last, &tier, err);
+	if (!tier)
+		return rc;
+	sc_tier_note(sc_segment_info(tier->segment), ret_sealed);
+	sc_tier_close(tier);
+	sc_tier_remember(log, ret_sealed);
+	return 0;
+}
+
+int sc_tier_each(const struct sc_log *log,
+		 int (*each)(void *arg, const struct sc_segment_info *info, struct sc_err *err),
+		 void *arg, struct sc_err *err)
 {
 	struct sc_tier_names names = { .items = NULL };
 	uint64_t next = log->settings.floor.offset;
@@ -207,7 +261,7 @@ static int each_from(const struct sc_log *log, uint64_t from,
 		const struct sc_tier_name *n = &names.items[i];
 		struct sc_tier *tier = NULL;
 
-		if (n->last < next || n->last < from)
+		if (n->last < next)
 			continue;
 		rc = sc_tier_open(log, n->first, n->last, &tier, err);
 		if (rc == 0) {
@@ -220,13 +274,6 @@ static int each_from(const struct sc_log *log, uint64_t from,
 	}
 	sc_tier_list_done(&names);
 	return rc;
-}
-
-int sc_tier_each(const struct sc_log *log,
-		 int (*each)(void *arg, const struct sc_segment_info *info, struct sc_err *err),
-		 void *arg, struct sc_err *err)
-{
-	return each_from(log, 0, each, arg, err);
 }
 
 struct sealed_list {
@@ -248,12 +295,27 @@ static int add_sealed(struct sealed_list *list, const struct sc_sealed *segment,
 	return list->count >= list->range.limit;
 }
 
-static int add_file(void *list, const struct sc_segment_info *info, struct sc_err *err)
+/* The segments that count are those of sc_tier_each. */
+static int add_files(struct sc_log *log, struct sealed_list *list, struct sc_err *err)
 {
-	struct sc_sealed segment;
+	struct sc_tier_names names = { .items = NULL };
+	uint64_t next = MAX(log->settings.floor.offset, list->range.from);
+	int rc = sc_tier_list(log, &names, err);
 
-	sc_tier_note(info, &segment);
-	return add_sealed(list, &segment, err);
+	for (size_t i = 0; rc == 0 && i < names.count; i++) {
+		struct sc_sealed segment = { .first = 0 };
+
+		if (names.items[i].last < next)
+			continue;
+		rc = sc_tier_summarize(log, &names.items[i], &segment, err);
+		if (rc == 0) {
+			next = segment.last + 1;
+			rc = add_sealed(list, &segment, err);
+		}
+		rc = rc == SC_E_DATA ? 0 : rc;
+	}
+	sc_tier_list_done(&names);
+	return rc;
 }
 
 static int add_entry(struct sealed_list *list, const struct sc_kv_scan *scan, struct sc_err *err)
@@ -293,8 +355,7 @@ int sc_tier_held(struct sc_log *log, struct sc_segments_range range, struct sc_s
 
 	if (!list.items)
 		return sc_err_nomem(err, "cannot list the segments");
-	rc = log->kv ? add_entries(log, &list, err)
-		     : each_from(log, range.from, add_file, &list, err);
+	rc = log->kv ? add_entries(log, &list, err) : add_files(log, &list, err);
 	if (rc < 0) {
 		free(list.items);
 		return rc;
@@ -308,6 +369,7 @@ int sc_tier_remove(const struct sc_log *log, uint64_t first, uint64_t last, stru
 {
 	char path[PATH_MAX];
 
+	SC_EXPECT(sc_log_may_repair(log));
 	sc_tier_path(log, first, last, path);
 	if (sc_sys_unlink(path) == 0 || errno == ENOENT)
 		return 0;

@@ -392,15 +392,15 @@ TEST(the_same_journal_of_another_copy)
 	other = open_log(SC_LOG_APPEND);
 	log->looked_us = seen->looked_us = 0;
 	CHECK_OK(sc_log_state(log, &state, &err), &err);
-	CHECK_OK(append_n(log, 31, 1, &commit), &err);
-	CHECK_INT(commit.first, 31);
-	CHECK_OK(append_n(other, 32, 1, &commit), &err);
-	CHECK_INT(commit.first, 32);
-	CHECK_INT(sc_reader_next(reader, 0, &run, &err), 1);
-	CHECK_INT(run.first, 31);
-	CHECK(memmem(run.lines.data, run.lines.len, "931", 3) == NULL);
-	CHECK_OK(sc_log_verify(log_path, 0, 0, &proof, &err), &err);
-	CHECK_INT(proof.rows, 32);
+	CHECK_OK(append_n(log, 32, 1, &commit), &err);
+	CHECK_INT(commit.first, 32); /* 31 was acknowledged, and is lost */
+	CHECK_OK(append_n(other, 33, 1, &commit), &err);
+	CHECK_INT(commit.first, 33);
+	CHECK_INT(sc_reader_next(reader, 0, &run, &err), SC_E_DATA);
+	CHECK(err.first == 31 && err.last == 31);
+	CHECK_INT(sc_log_verify(log_path, 0, 0, &proof, &err), SC_E_DATA);
+	CHECK_OK(sc_log_verify(log_path, 32, 0, &proof, &err), &err);
+	CHECK_INT(proof.rows, 2);
 	sc_reader_close(reader);
 	sc_log_close(other);
 	sc_log_close(seen);

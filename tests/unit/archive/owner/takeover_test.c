@@ -144,6 +144,7 @@ TEST(what_was_not_acknowledged_is_not_left_over)
 {
 	char theirs[700], ours[700];
 	struct sc_log *log = NULL;
+	struct sc_log_state state;
 	uint64_t first, next;
 
 	copy();
@@ -153,7 +154,9 @@ TEST(what_was_not_acknowledged_is_not_left_over)
 	/* the copy's index does not know these rows; its journal has them */
 	CHECK_OK(sc_log_open(other, SC_LOG_APPEND, &log, &err), &err);
 	copy_file(theirs, ours);
-	CHECK_INT(state_of(other).next_offset, 501);
+	/* A new handle would recover them. */
+	CHECK_OK(sc_log_state(log, &state, &err), &err);
+	CHECK_INT(state.next_offset, 501);
 	CHECK_OK(sc_log_skip(log, JUMP, 0, &first, &next, &err), &err);
 	CHECK_INT(first, 501);
 	CHECK_INT(next, 501 + JUMP);
