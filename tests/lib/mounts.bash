@@ -76,7 +76,7 @@ commit() {
 	return 1
 }
 
-acknowledged_or_ended() { has appender.out "[$1,$1]" || ! running appender; }
+acknowledged_or_ended() { has appender.out ",$1]" || ! running appender; }
 
 finish_appender() {
 	close_input appender
