@@ -103,6 +103,7 @@ regenerate() {
 			[[ $flag == @(--python|--obscure|--include|--exclude|--delete-after|--pager|--tail|--after-cursor|--strip-components) ]] && continue # of protoc, rclone, journalctl and tar
 			[[ $flag == @(--foreground|--block-signal|--rm) ]] && continue # of timeout, env and docker
 			[[ $flag == @(--failed|--crlf|--mail-from|--mail-rcpt) ]] && continue # of systemctl and curl
+			[[ $flag == @(--append|--delete|--modify-window) ]] && continue # of rsync
 			grep -qx -- "$flag" all.flags || echo "$name: $flag"
 		done >found
 		[[ -s found ]] && { cat found; bad=1; }
