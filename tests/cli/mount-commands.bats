@@ -216,6 +216,7 @@ try_readers() { # KIND [OPTION OF THE LOGS]...
 	[[ -f ${SC_DUCKDB:-} && -f ${SC_SLATEDB:-} ]] || skip "DuckDB or SlateDB is missing; run make duckdb slatedb"
 	make_logs "${@:2}"
 	make_stores
+	stop streams STOP # its periodic work changes the lock file
 	mount_host "$1" remote
 	host_files >before
 	while IFS='|' read -r name pattern command; do
@@ -226,6 +227,7 @@ try_readers() { # KIND [OPTION OF THE LOGS]...
 	cat wrong
 	[[ ! -s wrong ]]
 
+	stop streams CONT
 	commit 10
 	finish_appender
 	prints <(rows 1 10) sc-catchup host/logs/t
