@@ -11,7 +11,9 @@ teardown() { mounts_teardown; }
 
 libsc_read=$SC_TESTS/cli/libsc_read.py
 
-traced() { ASAN_OPTIONS=${ASAN_OPTIONS:+$ASAN_OPTIONS:}detect_leaks=0 strace -f -qq -o trace "$@"; }
+tracer=(env "ASAN_OPTIONS=${ASAN_OPTIONS:+$ASAN_OPTIONS:}detect_leaks=0" strace -f -qq -o trace)
+
+traced() { "${tracer[@]}" "$@"; }
 
 # The files, and with them the last commit, are an hour old.
 age() { find "$1" -exec touch -d '1 hour ago' {} +; }
@@ -290,6 +292,27 @@ read_after_seal() { # KIND
 	unchanged before
 	run -65 sc-log verify host/t
 }
+
+# The journal is always one commit ahead of index.state, as it is during each sync. The reader is suspended at its first pause.
+@test "a reader through a mount prints no commit that a busy appender has yet to sync" {
+	local pauses=clock_nanosleep,nanosleep
+
+	for n in 1 2 3; do
+		add host/t $n $n
+		cp host/t/index.state state$n
+	done
+	cp state1 host/t/index.state
+	mount_host bindfs remote
+	start reader "${tracer[@]}" -D -e trace=$pauses -e inject=$pauses:signal=STOP:when=1 sc-log read remote/t
+	wait_for suspended_or_ended reader
+	cp state2 host/t/index.state
+	stop reader CONT
+	await reader
+	[[ $ended == 0 ]]
+	[[ $(<reader.out) == @("$(rows 1 1)"|"$(rows 1 2)") ]]
+}
+
+suspended_or_ended() { has trace 'stopped by SIGSTOP' || ! running "$1"; }
 
 # rsync_with_old_record [COMMAND]...: host/t gets its index.state at row 3, and after COMMAND its other files at row 9.
 rsync_with_old_record() {
