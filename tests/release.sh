@@ -18,6 +18,7 @@ fault/soak SC_SOAK_S=600
 fault/capture SC_CAPTURE_SEEDS=1-100
 fault/consumer_promise SC_CONSUMER_SEEDS=1-40
 fault/outage_chain SC_CHAIN_SEEDS=1-40
+fault/mount_readers SC_MOUNT_READS=5000
 streams/crash SC_ROUNDS=100
 streams/powercut SC_STATES=50
 streams/mixed SC_ROUNDS=20

@@ -315,6 +315,7 @@ def try_mount(folder, kind):
         index = cleanup.enter_context((host.log / "index.mdb").open("rb"))
         follower = Follower(folder, host, remote / "t", may_give_up=kind != "bindfs")
         cleanup.callback(lambda: follower.program.kill())
+        until(lambda: follower.program.out() or not follower.program.running(), "the follower prints its first rows")
         try:
             read_beside_maintenance(host, follower, remote / "t", counts)
             host.finish()
