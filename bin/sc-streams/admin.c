@@ -5,7 +5,9 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "base/jsonw.h"
+#include "base/netfs.h"
 #include "base/utf8.h"
 #include "cli/meter.h"
 #include "cli/say.h"
@@ -219,6 +221,7 @@ int run_ls(const void *given, char *const *operands, struct sc_err *err)
 		sc_say(SC_WARNING,
 		       "'%s' is taken as DIR; to list a prefix, run sc-streams ls URL PREFIX",
 		       operands[0]);
+	explain_crashes();
 	sc_meter_begin_output("list", &o->common);
 	rc = open_to_read(url, operands[0], &ds, err);
 	if (rc == 0)
@@ -405,6 +408,7 @@ int run_verify(const void *given, char *const *operands, struct sc_err *err)
 	struct sc_ds_unchecked u = { 0 };
 	int rc;
 
+	explain_crashes();
 	sc_meter_begin("verify", &o->common);
 	rc = verify(store_url(given, operands[0]), operands[0], &v, &u, err);
 	if (rc == 0 || v.faults)
@@ -428,6 +432,24 @@ static int lock_store(const char *directory, const char *tried, struct sc_err *e
 
 	sc_ds_close(ds);
 	return rc < 0 ? rc : lock_folder(directory, tried, err);
+}
+
+/* Through a mount, import creates no file, so *RET_FD can be -1. */
+static int lock_to_import(const char *directory, int *ret_fd, struct sc_err *err)
+{
+	static const char tried[] = "cannot import";
+	int rc;
+
+	if (sc_netfs_is_local(directory)) {
+		rc = lock_store(directory, tried, err);
+		if (rc >= 0)
+			*ret_fd = rc;
+	} else {
+		rc = lock_folder_to_read(directory, tried, ret_fd, err);
+	}
+	if (rc == SC_E_BUSY)
+		return sc_err_next(err, "stop it first, or its later writes would not be copied");
+	return rc < 0 ? rc : 0;
 }
 
 static int change_stopped(const char *directory,
@@ -464,23 +486,22 @@ int run_import(const void *given, char *const *operands, struct sc_err *err)
 	const struct plain_opts *o = given;
 	struct sc_ds_verified v = { 0 };
 	struct sc_ds_unchecked u = { 0 };
-	int lock_fd, rc;
+	int lock_fd = -1, rc;
 
 	if (!o->store) {
 		sc_err_set(err, SC_E_USAGE, "cannot import", "--store is missing");
 		return sc_err_next(err, "specify the destination as --store s3://BUCKET/PREFIX");
 	}
-	lock_fd = lock_store(operands[0], "cannot import", err);
-	if (lock_fd == SC_E_BUSY)
-		return sc_err_next(err, "stop it first, or its later writes would not be copied");
-	if (lock_fd < 0)
-		return lock_fd;
+	explain_crashes();
+	rc = lock_to_import(operands[0], &lock_fd, err);
+	if (rc < 0)
+		return rc;
 	sc_meter_begin("verify", &o->common);
 	rc = verify(NULL, operands[0], &v, &u, err);
 	sc_meter_begin("import", &o->common);
 	if (rc == 0)
 		rc = sc_ds_import(operands[0], o->store, (unsigned)o->shards, sc_say_warning, err);
-	close(lock_fd);
+	sc_close(&lock_fd);
 	if (rc < 0)
 		return rc;
 	report(o, &v, &u);

@@ -51,6 +51,10 @@ int run_import(const void *given, char *const *operands, struct sc_err *err);
 int open_in_memory(const struct sc_ds_settings *settings, struct sc_ds **ret_ds, struct sc_err *err);
 /* Keeps servers out of FOLDER until the returned descriptor is closed. */
 int lock_folder(const char *folder, const char *tried, struct sc_err *err);
+/* The same without writing a file. *RET_FD is -1 if no server has ever used FOLDER. */
+int lock_folder_to_read(const char *folder, const char *tried, int *ret_fd, struct sc_err *err);
+/* From here on, a crash that a change of a store behind a mount has caused is reported as that. Call once. */
+void explain_crashes(void);
 
 /* Why a write failed, which the answer does not say. */
 void on_trouble(void *arg, const struct sc_err *err);

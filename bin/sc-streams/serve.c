@@ -416,9 +416,9 @@ static void fill(const struct serve_opts *o, struct sc_ds_http_options *s)
  * One server a folder: a long-poll at one would not hear of what another takes. Of the other
  * subcommands, only those for a stopped server need it. The lock goes with the process.
  */
-int lock_folder(const char *folder, const char *tried, struct sc_err *err)
+static int lock_serving(const char *folder, short type, const char *tried, struct sc_err *err)
 {
-	struct flock lock = { .l_type = F_WRLCK, .l_whence = SEEK_SET };
+	struct flock lock = { .l_type = type, .l_whence = SEEK_SET };
 	char path[PATH_MAX], store[PATH_MAX];
 	int fd;
 
@@ -427,7 +427,10 @@ int lock_folder(const char *folder, const char *tried, struct sc_err *err)
 		sc_err_set(err, SC_E_USAGE, tried, "its path is too long");
 		return sc_err_on(err, "directory", folder);
 	}
-	fd = sc_owner_open(path, O_RDWR, 0644, store);
+	fd = type == F_RDLCK ? open(path, O_RDONLY | O_CLOEXEC)
+			     : sc_owner_open(path, O_RDWR, 0644, store);
+	if (fd < 0 && errno == ENOENT && type == F_RDLCK)
+		return SC_E_NOLOG;
 	if (fd >= 0 && fcntl(fd, F_SETLK, &lock) == 0)
 		return fd;
 	if (fd < 0 || (errno != EACCES && errno != EAGAIN)) {
@@ -446,6 +449,21 @@ int lock_folder(const char *folder, const char *tried, struct sc_err *err)
 		sc_err_set(err, SC_E_BUSY, tried, "another process has it open");
 	sc_err_on(err, "directory", folder);
 	return sc_err_next(err, "stop that process, or use another directory");
+}
+
+int lock_folder(const char *folder, const char *tried, struct sc_err *err)
+{
+	return lock_serving(folder, F_WRLCK, tried, err);
+}
+
+int lock_folder_to_read(const char *folder, const char *tried, int *ret_fd, struct sc_err *err)
+{
+	const int fd = lock_serving(folder, F_RDLCK, tried, err);
+
+	if (fd < 0 && fd != SC_E_NOLOG)
+		return fd;
+	*ret_fd = fd < 0 ? -1 : fd;
+	return 0;
 }
 
 /* Call before there are threads, so that only the event loop receives them. */

@@ -133,6 +133,11 @@ int sc_read_file(const char *path, struct sc_bytes *buf, struct sc_err *err)
 	return rc;
 }
 
+void sc_file_uncache(int fd)
+{
+	(void)posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
+}
+
 int sc_sync_dir(const char *path, struct sc_err *err)
 {
 	int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC), rc = 0;

@@ -60,6 +60,11 @@ void sc_file_renew(int fd);
  * makes the next write update the inode and can cost the next fdatasync one more device write.
  */
 bool sc_file_is_named(int fd);
+/*
+ * The next read of FD's file comes from its disk or server, and not from the page cache. Pages that
+ * are not written yet, or that a process has mapped, stay cached.
+ */
+void sc_file_uncache(int fd);
 int sc_sync_dir(const char *path, struct sc_err *err);
 /* Make the folders in front of PATH's last name that are missing, each durable (sync) before the
  * next is made in it. */

@@ -309,7 +309,7 @@ int sc_ds_engine_open(struct sc_kv *kv, const char *folder, const struct sc_ds_s
 		rc = sc_ds_store_check(ds->kv, ds->set.read_only, NULL, err);
 	ds->checksums = rc == SC_DS_FORMAT_CHECKSUMS;
 	if (rc >= 0)
-		rc = sc_ds_batch_look(ds, err);
+		rc = sc_kv_confirm(ds->kv, sc_ds_batch_look(ds, err), err);
 	if (rc == 0 && !ds->set.read_only) {
 		int failed = sc_thread_start(&ds->writer, write_on, ds);
 
@@ -396,6 +396,7 @@ int sc_ds_stats(struct sc_ds *ds, struct sc_ds_stats *ret_stats, struct sc_err *
 	stats.links_pending = sc_kv_count(txn, SC_DS_PENDING);
 	rc = count_due(txn, &stats.expiry_due, err);
 	sc_kv_abort(&txn);
+	rc = sc_kv_confirm(ds->kv, rc, err);
 	if (rc == 0)
 		*ret_stats = stats;
 	return rc;

@@ -16,6 +16,10 @@
  * answer depends on a write that could still be lost. Readers use short read transactions in
  * their own threads, and see only what is synced. Another process may use the same folder at the
  * same time (sc-streams ls, trim, seal, verify); it wakes no waiters here.
+ *
+ * On a file system that is not known to be local, a read_only engine writes no file. If a writer on
+ * another machine commits during a read, that read and all later ones fail with SC_E_BUSY. The process
+ * can also crash then; see sc_kv_explain_crash in kv/kv.h.
  */
 #ifndef SC_DURABLE_ENGINE_H
 #define SC_DURABLE_ENGINE_H

@@ -64,6 +64,10 @@ static int page(struct listing *l, struct sc_err *err)
 	}
 	sc_kv_scan_done(&scan);
 	sc_kv_abort(&scan.txn);
+	if (sc_kv_confirm(l->ds->kv, 0, err) < 0) {
+		sc_bytes_clear(&l->page);
+		return SC_E_BUSY;
+	}
 	return rc;
 }
 

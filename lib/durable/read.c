@@ -209,6 +209,7 @@ int sc_ds_read(struct sc_ds *ds, const struct sc_ds_request *request, struct sc_
 	rc = look_up(ds, &l, err);
 	if (rc == 0)
 		rc = read_in(ds, &l, request, reader, last, answer, err);
+	rc = sc_kv_confirm(ds->kv, rc, err);
 	settle_loan(reader, rc == 0 && answer->status == 200, answer, &l.txn);
 	sc_kv_abort(&l.txn);
 	return rc < 0 ? fail(answer, rc) : 0;
@@ -223,5 +224,6 @@ int sc_ds_head(struct sc_ds *ds, struct sc_span path, struct sc_ds_answer *answe
 	if (rc == 0 && sc_ds_head_answer(l.there, l.now_us, answer) < 0)
 		rc = sc_err_nomem(err, "cannot read a stream's metadata");
 	sc_kv_abort(&l.txn);
+	rc = sc_kv_confirm(ds->kv, rc, err);
 	return rc < 0 ? fail(answer, rc) : 0;
 }

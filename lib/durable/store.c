@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 
 #include "base/file.h"
+#include "base/netfs.h"
 #include "durable/checksum.h"
 #include "durable/engine_internal.h"
 #include "crypto/sign.h"
@@ -119,7 +120,7 @@ int sc_ds_store_check(struct sc_kv *kv, bool read_only, const char *name, struct
 	if (rc == 0 && !read_only)
 		rc = sc_ds_commit_format(&txn, (uint64_t)new_format, err);
 	sc_kv_abort(&txn);
-	return rc == 0 ? new_format : rc;
+	return sc_kv_confirm(kv, rc == 0 ? new_format : rc, err);
 }
 
 /* A new data file appears complete, and before its lock file. LMDB would replace a lost one. */
@@ -163,6 +164,7 @@ int sc_ds_store_open(const char *folder, const struct sc_ds_settings *settings,
 	if (!path)
 		return sc_err_nomem(err, "cannot open store");
 	snprintf(path, size, "%s/" FILE_NAME, folder);
+	options.through_mount = settings->read_only && !sc_netfs_is_local(path);
 	if (!settings->read_only)
 		rc = sc_make_parents(path, true, err);
 	if (rc == 0)

@@ -2,15 +2,21 @@
  * verify.c: a store proved: every record, run and index row against the others.
  *
  * Each stream is looked at in one read transaction of its own, so that a writer may go on.
+ * Through a mount, a transaction delays commits and is slow to begin, so there each one reads about
+ * the same amount, whether that is many streams or a part of one.
  */
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "cli/meter.h"
 #include "durable/checksum.h"
 #include "durable/engine_internal.h"
 
 #define PAGE 1000 /* rows of a table in one transaction */
+#define MOUNT_TXN_BYTES (4U << 20)
+#define ROW_BYTES 4096      /* what a row costs at least: a page */
+#define MOUNT_PAUSE_US 1000 /* file locks have no queue, so a waiting commit needs this time */
 
 struct check {
 	struct sc_ds *ds;
@@ -19,7 +25,41 @@ struct check {
 	void *arg;
 	struct sc_ds_verified got;
 	struct sc_ds_unchecked unchecked;
+	uint64_t txn_bytes; /* read in this transaction */
 };
+
+/* How far the runs of a stream are checked. */
+struct progress {
+	uint64_t next_start; /* of the run to continue with */
+	uint64_t at;         /* where the last run ended, if there was any */
+	bool any;
+	uint64_t tail; /* of the stream, when its check began */
+};
+
+/* What a writer has overwritten during the read is no fault of the store. */
+static void report(void *arg, const char *what)
+{
+	const struct check *c = arg;
+
+	if (c->fault && sc_kv_confirm(c->ds->kv, 0, NULL) == 0)
+		c->fault(c->arg, what);
+}
+
+static bool must_renew(const struct check *c)
+{
+	return !sc_kv_is_through_mount(c->ds->kv) || c->txn_bytes >= MOUNT_TXN_BYTES;
+}
+
+static int renew(struct check *c, struct sc_err *err)
+{
+	const bool delayed_commits = c->txn && sc_kv_is_through_mount(c->ds->kv);
+
+	sc_kv_abort(&c->txn);
+	if (delayed_commits)
+		usleep(MOUNT_PAUSE_US);
+	c->txn_bytes = 0;
+	return sc_kv_read(c->ds->kv, &c->txn, err);
+}
 
 static void fault(struct check *c, uint64_t sid, const char *what)
 {
@@ -27,8 +67,7 @@ static void fault(struct check *c, uint64_t sid, const char *what)
 
 	c->got.faults++;
 	snprintf(text, sizeof(text), "stream %llu: %s", (unsigned long long)sid, what);
-	if (c->fault)
-		c->fault(c->arg, text);
+	report(c, text);
 }
 
 /* 1, 0, or 2: there, and damaged, which is told of the stream itself. */
@@ -82,17 +121,33 @@ static void check_run(struct check *c, const struct sc_ds_stream *s, struct sc_s
 	}
 }
 
-/* The stream's own part without a gap, from where it may begin to the tail. */
-static int check_runs(struct check *c, const struct sc_ds_stream *s, struct sc_err *err)
+/* Beyond the tail that it found at first, a check must end however fast the stream grows. */
+static bool pauses_at(const struct check *c, const struct progress *p, uint64_t start)
 {
-	uint64_t begin = s->first > s->fork_at ? s->first : s->fork_at, at = 0;
-	struct sc_kv_scan scan = { .txn = c->txn, .table = SC_DS_RUNS, .from = SC_DS_KEY1(s->sid) };
-	bool any = false;
+	return sc_kv_is_through_mount(c->ds->kv) && must_renew(c) && start > p->next_start &&
+	       start < p->tail;
+}
+
+/* The stream's own part without a gap, from where it may begin to the tail. 1: it has paused. */
+static int check_runs(struct check *c, const struct sc_ds_stream *s, struct progress *p,
+		      struct sc_err *err)
+{
+	uint64_t begin = s->first > s->fork_at ? s->first : s->fork_at, at = p->at;
+	struct sc_kv_scan scan = { .txn = c->txn,
+				   .table = SC_DS_RUNS,
+				   .from = SC_DS_KEY2(s->sid, p->next_start) };
+	bool any = p->any && at > begin; /* a trim may have passed it during the pause */
 	int rc;
 
 	while ((rc = sc_kv_scan_next(&scan, err)) == 1 && sc_ds_is_run_of(scan.key, s->sid)) {
 		uint64_t start = sc_get_be64(scan.key.data + 8);
 
+		if (pauses_at(c, p, start)) {
+			*p = (struct progress){ start, at, any, p->tail };
+			sc_kv_scan_done(&scan);
+			return 1;
+		}
+		c->txn_bytes += ROW_BYTES + scan.value.len;
 		if (!any && (start > begin || start < s->fork_at))
 			fault(c, s->sid, "its first messages are missing");
 		if (any && start != at)
@@ -107,6 +162,22 @@ static int check_runs(struct check *c, const struct sc_ds_stream *s, struct sc_e
 	if (any ? at != s->tail : begin != s->tail)
 		fault(c, s->sid, "its tail does not match the end of its messages");
 	return 0;
+}
+
+/* 1, and *S is the stream in the current transaction. 0: it was removed meanwhile. */
+static int check_all_runs(struct check *c, struct sc_ds_stream *s, struct sc_err *err)
+{
+	struct progress p = { .tail = s->tail };
+	int rc;
+
+	while ((rc = check_runs(c, s, &p, err)) == 1) {
+		rc = renew(c, err);
+		if (rc == 0)
+			rc = sc_ds_load_sid(c->txn, s->sid, s, err);
+		if (rc != 1)
+			return rc;
+	}
+	return rc < 0 ? rc : 1;
 }
 
 /* Adds the rows of TABLE that name SID as their source to *FORKS. */
@@ -189,8 +260,8 @@ static int check_stream(struct check *c, uint64_t sid, struct sc_span record, st
 	c->got.gone += stream.gone;
 	rc = check_rows(c, &stream, err);
 	if (rc == 0)
-		rc = check_runs(c, &stream, err);
-	if (rc == 0)
+		rc = check_all_runs(c, &stream, err);
+	if (rc == 1)
 		rc = check_forks(c, &stream, err);
 	return rc;
 }
@@ -203,9 +274,10 @@ static int check_streams(struct check *c, struct sc_err *err)
 	int rc;
 
 	do {
-		rc = sc_kv_read(c->ds->kv, &c->txn, err);
+		rc = !c->txn || must_renew(c) ? renew(c, err) : 0;
 		if (rc < 0)
 			return rc;
+		c->txn_bytes += ROW_BYTES;
 		rc = sc_ds_row_from(c->txn, SC_DS_STREAMS, SC_DS_KEY1(sid), &key, &record, err);
 		if (rc == 1) {
 			sid = sc_get_be64(key.data);
@@ -215,8 +287,8 @@ static int check_streams(struct check *c, struct sc_err *err)
 			rc = rc < 0 ? rc : 1;
 			sid++;
 		}
-		sc_kv_abort(&c->txn);
 	} while (rc == 1 && sid > 0);
+	sc_kv_abort(&c->txn);
 	return rc < 0 ? rc : 0;
 }
 
@@ -330,7 +402,8 @@ static int check_all(struct sc_ds *ds, void (*told)(void *arg, const char *what)
 	for (size_t i = 0; rc == 0 && i < sizeof(others) / sizeof(*others); i++)
 		rc = check_table(&c, others[i], err);
 	if (rc == 0)
-		rc = ds->subs->verify(ds, told, arg, &c.got, err);
+		rc = ds->subs->verify(ds, report, &c, &c.got, err);
+	rc = sc_kv_confirm(ds->kv, rc, err);
 	c.unchecked.growing = !ds->checksums && !sc_kv_is_remote(ds->kv);
 	if (rc == 0) {
 		*ret_verified = c.got;

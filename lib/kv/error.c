@@ -25,6 +25,8 @@ int sc_kv_fail(const struct sc_kv *kv, int rc, const char *tried, struct sc_err 
 
 	if (!err)
 		err = &own;
+	if (sc_kv_confirm(kv, 0, err) < 0)
+		return SC_E_BUSY;
 	switch (rc) {
 	case MDB_READERS_FULL:
 		sc_err_set(err, SC_E_BUSY, tried, "all its reader slots are in use");

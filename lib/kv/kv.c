@@ -76,8 +76,8 @@ static void explain_abort(MDB_env *env, const char *assertion)
 	struct sc_err err;
 
 	(void)assertion; /* LMDB prints it */
-	sc_kv_fail(mdb_env_get_userctx(env), MDB_CORRUPTED, "cannot use", &err);
-	snprintf(err.reason, sizeof(err.reason), "it is probably damaged");
+	if (sc_kv_fail(mdb_env_get_userctx(env), MDB_CORRUPTED, "cannot use", &err) == SC_E_DATA)
+		snprintf(err.reason, sizeof(err.reason), "it is probably damaged");
 	sc_err_line(&err, line, sizeof(line));
 	dprintf(STDERR_FILENO, "%s: %s\n", program_invocation_short_name, line);
 }
@@ -88,6 +88,7 @@ static int map_file(const struct sc_kv *kv, const struct sc_kv_options *options,
 	mdb_filehandle_t fd;
 	int rc = mdb_env_create(env);
 
+	SC_EXPECT(!options->through_mount || flags == (MDB_RDONLY | MDB_NOLOCK));
 	if (!rc)
 		rc = mdb_env_set_userctx(*env, (void *)kv);
 	if (!rc)
@@ -112,7 +113,17 @@ static int map_file(const struct sc_kv *kv, const struct sc_kv_options *options,
 	return rc;
 }
 
-static void unmap_file(struct sc_kv *kv)
+int sc_kv_map_unlocked(struct sc_kv *kv, const struct sc_kv_options *options)
+{
+	return map_file(kv, options, MDB_RDONLY | MDB_NOLOCK, &kv->env);
+}
+
+int sc_kv_open_tables(struct sc_kv *kv)
+{
+	return open_tables(kv, kv->env, false);
+}
+
+void sc_kv_unmap(struct sc_kv *kv)
 {
 	mdb_env_close(kv->view);
 	mdb_env_close(kv->env);
@@ -165,9 +176,18 @@ static int map_tables(struct sc_kv *kv, const struct sc_kv_options *options)
 		rc = find_tables(kv, options);
 		if (rc != EINVAL || pause_us > REOPEN_PAUSE_MAX_US)
 			return rc;
-		unmap_file(kv);
+		sc_kv_unmap(kv);
 		usleep((useconds_t)(pause_us + sc_random_below(pause_us)));
 	}
+}
+
+static int map_with_lock_file(struct sc_kv *kv, const struct sc_kv_options *options)
+{
+	int rc;
+
+	SC_EXPECT(!options->through_mount);
+	rc = sc_kv_prepare_lock_file(kv->path, options->readers_max);
+	return rc ? rc : map_tables(kv, options);
 }
 
 static int open_env(struct sc_kv *kv, const struct sc_kv_options *options, struct sc_err *err)
@@ -185,9 +205,8 @@ static int open_env(struct sc_kv *kv, const struct sc_kv_options *options, struc
 	if (!rc && access(kv->path, R_OK) < 0)
 		rc = errno;
 	if (!rc)
-		rc = sc_kv_prepare_lock_file(kv->path, options->readers_max);
-	if (!rc)
-		rc = map_tables(kv, options);
+		rc = options->through_mount ? sc_kv_mount_open(kv, options)
+					    : map_with_lock_file(kv, options);
 	if (!rc)
 		rc = mdb_env_get_fd(kv->env, &fd);
 	if (!rc && fstat(fd, &st) < 0)
@@ -195,7 +214,7 @@ static int open_env(struct sc_kv *kv, const struct sc_kv_options *options, struc
 	if (rc) {
 		int code = sc_kv_fail(kv, rc, tried, err);
 
-		if (options->read_only && rc == EACCES)
+		if (options->read_only && !options->through_mount && rc == EACCES)
 			sc_err_next(err,
 				    "readers need read permission on it and write permission on "
 				    "%s-lock",
@@ -220,7 +239,7 @@ static int open_shrinking(struct sc_kv *kv, const struct sc_kv_options *given, s
 		options.readers_max = READERS_STANDARD;
 	rc = open_env(kv, &options, err);
 	while (rc == SC_E_NOMEM && options.size_min && options.size_max / 4 >= options.size_min) {
-		unmap_file(kv);
+		sc_kv_unmap(kv);
 		options.size_max /= 4;
 		rc = open_env(kv, &options, err);
 	}
@@ -229,7 +248,8 @@ static int open_shrinking(struct sc_kv *kv, const struct sc_kv_options *given, s
 
 static void env_free(struct sc_kv *kv)
 {
-	unmap_file(kv);
+	sc_kv_mount_close(kv);
+	sc_kv_unmap(kv);
 	pthread_mutex_destroy(&kv->writer_lock);
 	pthread_mutex_destroy(&kv->view_lock);
 	sc_close(&kv->watch_fd);
@@ -311,7 +331,8 @@ void sc_kv_close(struct sc_kv *kv)
 		 * Earlier releases do not retry as map_tables does, so keep the mutexes intact. If
 		 * the file was replaced, the lock file at its path is another environment's.
 		 */
-		int pin = registry_find(kv->path) == kv ? sc_kv_pin_lock_file(kv->path) : -1;
+		const bool uses_lock_file = !kv->mount && registry_find(kv->path) == kv;
+		int pin = uses_lock_file ? sc_kv_pin_lock_file(kv->path) : -1;
 
 		while (*at != kv)
 			at = &(*at)->next;
@@ -342,11 +363,25 @@ void sc_kv_reap(struct sc_kv *kv)
 {
 	int dead;
 
-	if (kv->ops)
+	if (kv->ops || kv->mount)
 		return;
 	sc_suspend_defer();
 	mdb_reader_check(kv->env, &dead);
 	sc_suspend_allow();
+}
+
+/* Between transactions, the mapping may be old, or another thread may replace it. */
+static int measure_through_mount(struct sc_kv *kv, struct sc_kv_extent *ret_size)
+{
+	MDB_txn *txn = NULL;
+	int rc = sc_kv_mount_begin(kv, &txn);
+
+	if (rc)
+		return rc;
+	rc = sc_kv_measure(kv->env, ret_size);
+	mdb_txn_abort(txn);
+	sc_kv_mount_end(kv);
+	return rc;
 }
 
 int sc_kv_stat(struct sc_kv *kv, struct sc_kv_stat *ret_stat, struct sc_err *err)
@@ -358,7 +393,7 @@ int sc_kv_stat(struct sc_kv *kv, struct sc_kv_stat *ret_stat, struct sc_err *err
 		*ret_stat = (struct sc_kv_stat){ .last_txn = kv->ops->commits(kv) };
 		return 0;
 	}
-	rc = sc_kv_measure(kv->env, &size);
+	rc = kv->mount ? measure_through_mount(kv, &size) : sc_kv_measure(kv->env, &size);
 	if (rc)
 		return sc_kv_fail(kv, rc, "cannot examine", err);
 	*ret_stat = (struct sc_kv_stat){
@@ -412,6 +447,7 @@ static int begin_write(struct sc_kv *kv, struct sc_kv_txn *txn)
 {
 	int rc;
 
+	SC_EXPECT(!kv->mount);
 	sc_kv_lock_writer(kv);
 	txn->writes = true;
 	rc = kv->dbis_open ? 0 : open_tables(kv, kv->env, true);
@@ -424,6 +460,8 @@ static void txn_free(struct sc_kv_txn *txn)
 		sc_kv_unlock_writer(txn->kv);
 	else if (txn->dbis == txn->kv->view_dbis)
 		sc_kv_unlock_view(txn->kv);
+	else if (txn->kv->mount && txn->txn)
+		sc_kv_mount_end(txn->kv);
 	free(txn);
 }
 
@@ -437,7 +475,10 @@ static int begin(struct sc_kv *kv, unsigned flags, struct sc_kv_txn **ret_txn, s
 	txn->kv = kv;
 	txn->dbis = kv->dbis;
 	sc_suspend_defer(); /* a reader locks the table of reader slots */
-	rc = flags & MDB_RDONLY ? begin_read(kv, txn) : begin_write(kv, txn);
+	if (!(flags & MDB_RDONLY))
+		rc = begin_write(kv, txn);
+	else
+		rc = kv->mount ? sc_kv_mount_begin(kv, &txn->txn) : begin_read(kv, txn);
 	sc_suspend_allow();
 	if (rc) {
 		txn_free(txn);

@@ -42,6 +42,7 @@ struct sc_kv_options {
 	const char *model;         /* for the owner and mode of a new data file (base/owner.h), or NULL */
 	unsigned readers_max;      /* 0 = 1024 */
 	bool read_only;            /* opens for reading; needs the right to write the lock file, or a read-only mount */
+	bool through_mount;        /* with read_only and kind: writes no file, but results need sc_kv_confirm */
 	bool sync;                 /* flush on commit; the log runs without */
 	const char *kind;          /* what errors call it, a literal: "index" if NULL */
 };
@@ -52,6 +53,7 @@ int sc_kv_open(const char *path, const struct sc_kv_options *options, struct sc_
 void sc_kv_close(struct sc_kv *kv);
 /* Whether calls may wait for the network. If so, identity and readers must not be called. */
 bool sc_kv_is_remote(const struct sc_kv *kv);
+bool sc_kv_is_through_mount(const struct sc_kv *kv);
 /* How long a writer should collect work before it begins, to keep the minimum commit interval. */
 int64_t sc_kv_commit_delay_ms(struct sc_kv *kv);
 /* Device and inode of the data file that is open: to see whether the path names another one by
@@ -80,6 +82,15 @@ void sc_kv_ahead(struct sc_kv_txn *txn, uint64_t bytes);
  * room, always, has it for what makes room.
  */
 int sc_kv_room(struct sc_kv_txn *txn, uint64_t bytes, uint64_t *ret_room, struct sc_err *err);
+/*
+ * A read through a mount delays the commits of the writers that its lock reaches, so keep it short.
+ * Any other writer can overwrite what is being read. Before a result or an error is used, pass it
+ * here, during the transaction or after it. Returns RC, or SC_E_BUSY if anything that was read may be
+ * wrong; every later read then fails too. Other environments always get RC.
+ */
+int sc_kv_confirm(const struct sc_kv *kv, int rc, struct sc_err *err);
+/* For a handler of SIGSEGV, SIGBUS and SIGABRT: sc_kv_confirm of the last environment read through a mount. */
+int sc_kv_explain_crash(struct sc_err *err);
 /* sets *txn to NULL, also on failure */
 int sc_kv_commit(struct sc_kv_txn **txn, struct sc_err *err);
 /* accepts NULL; ends read transactions too */

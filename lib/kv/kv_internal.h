@@ -28,6 +28,7 @@ struct sc_kv {
 	MDB_env *view; /* for reading without a reader slot (lock.c), or NULL */
 	MDB_dbi view_dbis[SC_KV_TABLES_MAX];
 	unsigned view_readers;
+	struct sc_kv_mount *mount; /* NULL unless it is read through a mount (mount.c) */
 	char *path;
 	const char *kind; /* NULL for the index of a log */
 	uint64_t dev, ino;
@@ -80,5 +81,18 @@ int sc_kv_lock_view(struct sc_kv *kv);
 void sc_kv_unlock_view(struct sc_kv *kv);
 /* mdb_txn_commit of a write transaction, once no view is being read. */
 int sc_kv_commit_locked(struct sc_kv *kv, MDB_txn *txn);
+/* The lock of a view, on the data file FD. It is only attempted. */
+void sc_kv_delay_commits(int fd, bool delay);
+
+/* kv.c, for mount.c. These and the following return an LMDB or system code. */
+int sc_kv_map_unlocked(struct sc_kv *kv, const struct sc_kv_options *options);
+int sc_kv_open_tables(struct sc_kv *kv);
+void sc_kv_unmap(struct sc_kv *kv);
+
+/* mount.c. A transaction that has begun needs sc_kv_mount_end, after LMDB has ended it. */
+int sc_kv_mount_open(struct sc_kv *kv, const struct sc_kv_options *options);
+void sc_kv_mount_close(struct sc_kv *kv);
+int sc_kv_mount_begin(struct sc_kv *kv, MDB_txn **ret_txn);
+void sc_kv_mount_end(struct sc_kv *kv);
 
 #endif

@@ -19,16 +19,28 @@
 
 enum { WRITER_BYTE, COMMIT_BYTE };
 
-/* Writers ignore a failure: a file system without these locks has no views either. */
-static int lock_byte(MDB_env *env, off_t byte, short type)
+static int lock_file_byte(int fd, off_t byte, short type)
 {
 	struct flock lock = { .l_type = type, .l_whence = SEEK_SET, .l_start = byte, .l_len = 1 };
-	mdb_filehandle_t fd;
-	int rc = mdb_env_get_fd(env, &fd);
+	int rc = 0;
 
 	while (!rc && fcntl(fd, F_OFD_SETLKW, &lock) < 0)
 		rc = errno == EINTR ? 0 : errno;
 	return rc;
+}
+
+/* Writers ignore a failure: a file system without these locks has no views either. */
+static int lock_byte(MDB_env *env, off_t byte, short type)
+{
+	mdb_filehandle_t fd;
+	int rc = mdb_env_get_fd(env, &fd);
+
+	return rc ? rc : lock_file_byte(fd, byte, type);
+}
+
+void sc_kv_delay_commits(int fd, bool delay)
+{
+	(void)lock_file_byte(fd, COMMIT_BYTE, delay ? F_RDLCK : F_UNLCK);
 }
 
 void sc_kv_lock_writer(struct sc_kv *kv)

@@ -101,7 +101,7 @@ static int for_each_shard(struct sc_kv *local, const struct sc_bucket *b,
 	for (unsigned i = 0; rc == 0 && i < b->descriptor.shards; i++)
 		rc = step(snapshot, b, i, err);
 	sc_kv_abort(&snapshot);
-	return rc;
+	return sc_kv_confirm(local, rc, err);
 }
 
 int sc_ds_import(const char *directory, const char *url, unsigned shards,
@@ -116,7 +116,7 @@ int sc_ds_import(const char *directory, const char *url, unsigned shards,
 	if (rc == 0)
 		rc = sc_ds_store_open(directory, &settings, &local, err);
 	if (rc == 0)
-		rc = sc_ds_split_check(local, shards, err);
+		rc = sc_kv_confirm(local, sc_ds_split_check(local, shards, err), err);
 	if (rc == 0)
 		rc = sc_descriptor_begin_import(b.store, &b.descriptor, err);
 	if (rc == 0 && shards == 1)
