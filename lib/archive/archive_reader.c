@@ -266,6 +266,8 @@ static int enter(struct sc_archive_reader *r, struct sc_err *err)
 			return missing(r, r->offset - 1, sc_archive_lost_start(archive).next, err);
 		if (!sc_archive_object_at(archive, r->offset, &next))
 			return 0;
+		if (r->hash)
+			sc_store_uncache(archive->store, SC_ITEM_KEY(archive, &next));
 		if (next.piece) {
 			rc = enter_ship(r, &next, err);
 			if (rc != SC_E_NOLOG)

@@ -69,6 +69,7 @@ int sc_archive_verify_item(struct sc_archive *archive, struct sc_archive_item it
 
 	if (sc_archive_has_item(&archive->damaged, &item))
 		return SC_E_DATA;
+	sc_store_uncache(archive->store, SC_ITEM_KEY(archive, &item));
 	rc = item.piece ? sc_archive_blocks_chain(archive, &item, &chain, err)
 			: read_segment(archive, &item, err);
 	/* An observer lists a lost segment among the others. */

@@ -138,6 +138,15 @@ void sc_file_uncache(int fd)
 	(void)posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
 }
 
+void sc_file_uncache_path(const char *path)
+{
+	int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC); /* a FIFO would block */
+
+	if (fd >= 0)
+		sc_file_uncache(fd);
+	sc_close(&fd);
+}
+
 int sc_sync_dir(const char *path, struct sc_err *err)
 {
 	int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC), rc = 0;

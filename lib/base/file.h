@@ -63,8 +63,13 @@ bool sc_file_is_named(int fd);
 /*
  * The next read of FD's file comes from its disk or server, and not from the page cache. Pages that
  * are not written yet, or that a process has mapped, stay cached.
+ *
+ * A file can stay cached for months, while its sectors rot. So whatever verifies a stored file, to
+ * report on it or to delete another copy, calls this first. Replays and queries do not.
  */
 void sc_file_uncache(int fd);
+/* The same by name. A file that cannot be opened is left to the read that follows. */
+void sc_file_uncache_path(const char *path);
 int sc_sync_dir(const char *path, struct sc_err *err);
 /* Make the folders in front of PATH's last name that are missing, each durable (sync) before the
  * next is made in it. */

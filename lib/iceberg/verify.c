@@ -26,9 +26,12 @@ static int verify_object(struct sc_iceberg *t, const char *name, uint64_t size,
 {
 	const char *key = sc_iceberg_key(t, name);
 	struct sc_store_info info = { .size = size };
-	int rc = sha256 ? sc_store_verify(t->store, key, size, sha256, err)
-			: sc_store_head(t->store, key, &info, err);
+	int rc;
 
+	if (sha256)
+		sc_store_uncache(t->store, key);
+	rc = sha256 ? sc_store_verify(t->store, key, size, sha256, err)
+		    : sc_store_head(t->store, key, &info, err);
 	return sc_iceberg_judge(t, name, rc == 0 && info.size != size ? SC_E_DATA : rc, err);
 }
 
@@ -53,8 +56,11 @@ int sc_iceberg_verify_text(struct sc_iceberg *t, const char *name, struct sc_spa
 			   struct sc_err *err)
 {
 	struct sc_bytes text = { .max = SC_ICEBERG_OBJECT_MAX };
-	int rc = sc_store_get(t->store, sc_iceberg_key(t, name), &text, NULL, err);
+	const char *key = sc_iceberg_key(t, name);
+	int rc;
 
+	sc_store_uncache(t->store, key);
+	rc = sc_store_get(t->store, key, &text, NULL, err);
 	if (rc == 0 && !sc_span_equal(sc_bytes_span(&text), expected))
 		rc = SC_E_DATA;
 	sc_bytes_done(&text);

@@ -15,10 +15,17 @@
 #include "cli/meter.h"
 #include "log/breaks.h"
 #include "log/log_internal.h"
+#include "log/proof.h"
 
 #define CHUNK (1u << 20)
 
+enum {
+	STRICT = 1, /* rows below what is held are not left out in silence */
+	CACHED = 2, /* the page cache may stand in for the disk */
+};
+
 struct verify {
+	unsigned flags;
 	struct sc_log *log;
 	struct sc_state state;
 	uint64_t first, from, to; /* the first one stays */
@@ -282,12 +289,46 @@ static int check_gap(struct verify *v, uint64_t at, uint64_t next)
 	return SC_E_DATA;
 }
 
+void sc_log_uncache_spot(const struct sc_log *log, const struct sc_spot *spot)
+{
+	char path[PATH_MAX];
+
+	if (spot->sealed)
+		sc_tier_path(log, spot->segment.first, spot->segment.last, path);
+	else
+		sc_journal_path(log, spot->place.journal, path);
+	sc_file_uncache_path(path);
+}
+
+/* The read that follows reports any error. */
+void sc_log_uncache(struct sc_log *log, uint64_t from, uint64_t end)
+{
+	struct sc_state state;
+	struct sc_spot spot;
+	uint64_t next, journal_end;
+
+	if (sc_index_now(log, &state, NULL) < 0)
+		return;
+	for (; from < end && sc_find_spot(log, from, &spot, NULL) == 1; from = next) {
+		sc_log_uncache_spot(log, &spot);
+		if (spot.sealed)
+			next = spot.segment.last + 1;
+		else if (sc_find_journal(log, &state, spot.place.journal, &journal_end, &next,
+					 NULL) < 0)
+			return;
+		if (next <= from) /* that was the last journal */
+			return;
+	}
+}
+
 /* The file that SPOT names. 1: it is the journal in use, read to its end. */
 static int check_file(struct verify *v, const struct sc_spot *spot)
 {
 	uint64_t end, next;
 	int rc;
 
+	if (!(v->flags & CACHED))
+		sc_log_uncache_spot(v->log, spot);
 	if (spot->sealed)
 		return check_segment(v, &spot->segment);
 	v->journal = spot->place.journal;
@@ -420,17 +461,16 @@ void sc_log_proof_hash(const XXH3_state_t *all, struct sc_log_proof *proof)
 	sc_hash_text(&hash, proof->hash);
 }
 
-/* STRICT: rows below what is held are not left out in silence. */
-static int prove(const char *path, uint64_t from, uint64_t to, bool strict, XXH3_state_t *all,
+static int prove(const char *path, uint64_t from, uint64_t to, unsigned flags, XXH3_state_t *all,
 		 struct sc_log_proof *ret_proof, struct sc_err *err)
 {
-	struct verify v = { .to = to, .hash = all, .err = err };
+	struct verify v = { .flags = flags, .to = to, .hash = all, .err = err };
 	int rc = sc_log_open(path, SC_LOG_READ, &v.log, err);
 
 	if (rc < 0)
 		return rc;
 	rc = sc_index_now(v.log, &v.state, err);
-	if (rc == 0 && strict && from < v.state.floor) {
+	if (rc == 0 && (flags & STRICT) && from < v.state.floor) {
 		rc = sc_err_set(err, SC_E_REFUSED, "cannot verify", "offset %llu is no longer held",
 				(unsigned long long)from);
 		sc_log_err(v.log, err);
@@ -453,7 +493,7 @@ int sc_log_prove(const char *path, uint64_t from, uint64_t end, XXH3_state_t *al
 		 struct sc_log_proof *proof, struct sc_err *err)
 {
 	struct sc_log_proof part;
-	int rc = prove(path, from, end - 1, true, all, &part, err);
+	int rc = prove(path, from, end - 1, STRICT, all, &part, err);
 
 	if (rc < 0)
 		return rc;
@@ -470,8 +510,8 @@ int sc_log_prove(const char *path, uint64_t from, uint64_t end, XXH3_state_t *al
 	return 0;
 }
 
-int sc_log_verify(const char *path, uint64_t from, uint64_t to, struct sc_log_proof *ret_proof,
-		  struct sc_err *err)
+static int prove_alone(const char *path, uint64_t from, uint64_t to, unsigned flags,
+		       struct sc_log_proof *ret_proof, struct sc_err *err)
 {
 	XXH3_state_t *all = XXH3_createState();
 	struct sc_log_proof proof;
@@ -480,13 +520,25 @@ int sc_log_verify(const char *path, uint64_t from, uint64_t to, struct sc_log_pr
 	if (!all)
 		return sc_err_nomem(err, "cannot verify");
 	XXH3_128bits_reset(all);
-	rc = prove(path, from, to ? to : UINT64_MAX, false, all, &proof, err);
+	rc = prove(path, from, to ? to : UINT64_MAX, flags, all, &proof, err);
 	if (rc == 0) {
 		sc_log_proof_hash(all, &proof);
 		*ret_proof = proof;
 	}
 	XXH3_freeState(all);
 	return rc;
+}
+
+int sc_log_verify(const char *path, uint64_t from, uint64_t to, struct sc_log_proof *ret_proof,
+		  struct sc_err *err)
+{
+	return prove_alone(path, from, to, 0, ret_proof, err);
+}
+
+int sc_log_verify_cached(const char *path, uint64_t from, uint64_t to,
+			 struct sc_log_proof *ret_proof, struct sc_err *err)
+{
+	return prove_alone(path, from, to, CACHED, ret_proof, err);
 }
 
 void sc_log_proof_write(FILE *out, const struct sc_log_proof *p, bool json, bool orphans)

@@ -147,6 +147,14 @@ static int folder_read(struct sc_store *store, const char *key, const struct sc_
 	return rc;
 }
 
+void sc_store_uncache(struct sc_store *store, const char *key)
+{
+	char path[PATH_MAX];
+
+	if (sc_store_folder(store) && path_of(store, key, path, NULL) == 0)
+		sc_file_uncache_path(path);
+}
+
 /* --- writing
  * ------------------------------------------------------------------------------------------------- */
 
@@ -270,7 +278,7 @@ static int temporary_prove(struct sc_store *store, const char *key, struct tempo
 		return failed(store, key, errno, "cannot sync", err);
 	if (fstat(t->fd, &st) < 0)
 		return failed(store, key, errno, "cannot verify", err);
-	posix_fadvise(t->fd, 0, 0, POSIX_FADV_DONTNEED);
+	sc_file_uncache(t->fd);
 	rc = sc_digest_fd(t->fd, 0, size, &sums, err);
 	if (rc == 0 && ((uint64_t)st.st_size != size ||
 			memcmp(sums.sha256, t->sums.sha256, sizeof(sums.sha256)) != 0))

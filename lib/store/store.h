@@ -144,6 +144,8 @@ int sc_store_tail(struct sc_store *store, const char *key, size_t len, void *ret
  * messages. */
 int sc_store_copy(struct sc_store *store, const char *key, int fd, const char *path, struct sc_store_info *ret_info,
 		struct sc_err *err);
+/* In a directory, sc_file_uncache of the object: call it before a read that is to verify it. */
+void sc_store_uncache(struct sc_store *store, const char *key);
 /* The object is there and holds exactly these bytes, by the place's own checksum or by reading
  * them; SC_E_DATA if not. */
 int sc_store_verify(struct sc_store *store, const char *key, uint64_t size, const unsigned char sha256[SC_STORE_SHA256],

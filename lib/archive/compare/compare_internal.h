@@ -51,7 +51,7 @@ int sc_holdings_write(struct sc_archive *archive, struct sc_err *err);
 bool sc_archive_follows(const struct sc_archive *archive);
 
 /* holdings_compare.c */
-/* What is in the archive under KEY must be LEN bytes of FD from AT on. */
+/* What is in the archive under KEY must be LEN bytes of FD from AT on. A directory is read from its disk. */
 int sc_archive_compare(struct sc_archive *archive, int fd, uint64_t at, uint64_t len, const char *path,
 		       const char *key, struct sc_err *err);
 struct sc_fork {

@@ -10,6 +10,7 @@
 #include "base/file.h"
 #include "crypto/digest.h"
 #include "log/hole.h"
+#include "log/proof.h"
 
 enum likeness {
 	UNKNOWN, /* the log cannot tell: it does not hold these rows, or its copy is damaged */
@@ -265,7 +266,8 @@ static int compare_segment(struct search *s, size_t i, struct sc_err *err)
 		return compare_join(s, &item, chain);
 	sc_hash_text(&ends.lines, lines);
 	has_proof = item.first >= s->log.floor &&
-		    sc_log_verify(sc_log_path(log), item.first, item.last, &proof, NULL) == 0;
+		    sc_log_verify_cached(sc_log_path(log), item.first, item.last, &proof, NULL) ==
+			    0;
 	if (has_proof && strcmp(proof.hash, lines) == 0)
 		return SAME;
 	rc = compare_rows(s, &item, err);
@@ -280,14 +282,23 @@ static int compare_segment(struct search *s, size_t i, struct sc_err *err)
 	return rc;
 }
 
+/* Readers use this to recognize their archive, so it may read from the page cache. */
+static int compare_bytes(struct sc_archive *archive, int fd, uint64_t at, uint64_t len,
+			 const char *key, struct sc_err *err)
+{
+	struct sc_sums sums;
+	const int rc = sc_digest_fd(fd, at, len, &sums, err);
+
+	return rc < 0 ? rc : sc_store_verify(archive->store, key, len, sums.sha256, err);
+}
+
 int sc_archive_compare(struct sc_archive *archive, int fd, uint64_t at, uint64_t len,
 		       const char *path, const char *key, struct sc_err *err)
 {
-	struct sc_sums sums;
-	int rc = sc_digest_fd(fd, at, len, &sums, err);
+	int rc;
 
-	if (rc == 0)
-		rc = sc_store_verify(archive->store, key, len, sums.sha256, err);
+	sc_store_uncache(archive->store, key);
+	rc = compare_bytes(archive, fd, at, len, key, err);
 	if (rc != SC_E_DATA)
 		return rc;
 	sc_err_set(err, SC_E_DATA, "cannot archive",
@@ -308,8 +319,8 @@ static bool is_in_journal(struct sc_archive *archive, const struct sc_archive_it
 
 	if (rc == 1 && piece.first == item->first &&
 	    sc_blocks_open(archive->log, &piece, &fd, path, NULL) == 1)
-		rc = sc_archive_compare(archive, fd, piece.from, item->bytes, path,
-					SC_ITEM_KEY(archive, item), NULL);
+		rc = compare_bytes(archive, fd, piece.from, item->bytes, SC_ITEM_KEY(archive, item),
+				   NULL);
 	else
 		rc = SC_E_DATA;
 	sc_close(&fd);

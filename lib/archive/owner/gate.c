@@ -12,6 +12,7 @@
 #include "base/advice.h"
 #include "base/file.h"
 #include "base/plural.h"
+#include "log/proof.h"
 #include "log/report/side.h"
 
 #define TRIED "cannot expire rows of"
@@ -60,8 +61,10 @@ static int matches_rows(struct sc_archive *archive, const struct sc_archive_item
 			struct sc_err *err)
 {
 	struct sc_fork fork;
-	int rc = sc_holdings_compare_rows(archive, item, &fork, err);
+	int rc;
 
+	sc_store_uncache(archive->store, SC_ITEM_KEY(archive, item));
+	rc = sc_holdings_compare_rows(archive, item, &fork, err);
 	if (rc == 0 && fork.offset)
 		return sc_holdings_refuse_fork(archive, &fork, err);
 	/* The reader may have taken the rows from another object. */
@@ -284,6 +287,7 @@ uint64_t sc_gate_read_log(struct sc_log *log, uint64_t from, uint64_t end)
 	if (sc_log_state(log, &state, NULL) < 0)
 		return from;
 	from = MAX(from, state.floor);
+	sc_log_uncache(log, from, end);
 	if (from < end && sc_reader_open(log, from, &reader, &why) == 0)
 		while (from < end && sc_reader_next(reader, 0, &run, &why) == 1)
 			from = run.last + 1;

@@ -198,9 +198,12 @@ int sc_archive_verify_settings(struct sc_archiver *archiver, struct sc_err *err)
 	struct sc_archive *archive = &archiver->archive;
 	struct sc_archive_stored main, copy = { .text.max = SC_ARCHIVE_JSON_MAX };
 	struct sc_err why;
-	int rc = sc_archive_read_stored(archive, &main, err), copied = 0;
 	bool differs = false;
+	int rc, copied = 0;
 
+	sc_store_uncache(archive->store, SC_NAME_KEY(archive, SC_ARCHIVE_LOG));
+	sc_store_uncache(archive->store, SC_NAME_KEY(archive, SC_LOG_SETTINGS_COPY));
+	rc = sc_archive_read_stored(archive, &main, err);
 	if (rc == 0 && !main.is_copy) {
 		copied = sc_archive_read_copy(archive, SC_LOG_SETTINGS_COPY, &copy, NULL, &why);
 		differs = copied < 0 ||

@@ -7,6 +7,7 @@
 #include "base/file.h"
 #include "log/breaks.h"
 #include "log/hole.h"
+#include "log/proof.h"
 #include "log/seal/seal_internal.h"
 
 #define CHUNK_BYTES (1U << 20)
@@ -110,10 +111,11 @@ static int verify_spot(struct sc_log *log, const struct sc_state *state, uint64_
 		t->next_journal = spot->sealed ? 0 : spot->place.journal;
 		return sc_hole_error(log, loss.from.offset, loss.to.offset, err);
 	}
-	if (rc == 0)
-		rc = spot->sealed ? verify_segment(log, &spot->segment, t, err)
-				  : verify_journal(log, state, spot->place.journal, t, err);
-	return rc;
+	if (rc < 0)
+		return rc;
+	sc_log_uncache_spot(log, spot);
+	return spot->sealed ? verify_segment(log, &spot->segment, t, err)
+			    : verify_journal(log, state, spot->place.journal, t, err);
 }
 
 /* As sc_repair_verify. */
