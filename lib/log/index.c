@@ -158,7 +158,7 @@ static int check_index(struct sc_log *log, const struct sc_record *record, struc
 			return rc < 0 ? rc : 0;
 	}
 	if (state.change > record->state.change && sc_log_may_repair(log)) {
-		/* a reader that has outlived a reboot must not vouch for the index from before it */
+		/* a new record would vouch for an index that may be from another boot */
 		if (!sc_record_ours(log, record))
 			return 0;
 		/* a process died between the commit and its publication; whoever commits waits for

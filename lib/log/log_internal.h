@@ -28,7 +28,7 @@
  * a valid commit follows its end. A rebuild rewrites and syncs the last commit. It also repairs a
  * backup that overlapped a migration: it adds a journal's newer schema to log.json, and skips missing
  * offsets below schema_from. A user who may not write reads without the index, and takes the end
- * from the last journal if nothing was written since boot.
+ * from the last journal if nothing was written since boot. For readers elsewhere, see log/mount.h.
  *
  * In log.json, floor is synced before a journal is deleted, and next before its offset is assigned.
  * An unacknowledged commit is invalidated before the next journal is started.

@@ -48,9 +48,8 @@ bool sc_record_ours(const struct sc_log *log, const struct sc_record *r);
  * then accepts, replaces or distrusts what it found, so any other record was written while it was
  * open, and no reboot lies between.
  *
- * A reader on another machine can outlive a reboot. So nobody writes another process's id, and the
- * first look after that reboot still rejects the record. Such a reader also rejects a record that is
- * older than one it has seen. Rows that it had not seen reach it after the next rebuild.
+ * An old record can be put back, so one that ends before a record that the handle has seen needs the
+ * right id too. Nobody writes another process's id.
  */
 bool sc_record_is_current(const struct sc_log *log, const struct sc_record *r);
 /* Open it and check whether it vouches for index.mdb: 1 yes, 0 no. log->state_fd may be open either
