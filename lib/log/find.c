@@ -586,3 +586,36 @@ int sc_find_row_in(struct sc_log *log, const struct sc_state *state, uint64_t of
 	return spot->sealed ? row_in_segment(log, &spot->segment, offset, ret_found, err)
 			    : row_in_journals(log, state, offset, spot, ret_found, err);
 }
+
+int sc_find_first(struct sc_log *log, struct sc_state *state, struct sc_err *err)
+{
+	struct sc_found found = { .offset = 0 };
+	struct sc_spot spot;
+	int rc;
+
+	do {
+		const uint64_t offset = MAX(state->floor, found.lost.to.offset);
+
+		rc = sc_find_spot(log, offset, &spot, err);
+		while (rc == 1 &&
+		       (rc = sc_find_row_in(log, state, offset, &spot, &found, err)) == SC_E_NOLOG)
+			rc = sc_find_moved(log, offset, &spot, err);
+	} while (rc == 1 && found.lost.absent);
+	if (rc == 1 && found.offset < state->next) {
+		state->first = found.offset;
+		state->first_us = found.block.appended_us;
+	}
+	return rc < 0 && rc != SC_E_DATA ? rc : 0;
+}
+
+bool sc_find_lacks_active(struct sc_log *log, const struct sc_state *state)
+{
+	const bool has_rows = state->last >= state->journal;
+	struct sc_place start;
+	int rc;
+
+	if (sc_log_shares_index(log))
+		return false;
+	rc = sc_mount_or_stale(log, sc_find_anchor(log, state->journal, &start, NULL, NULL), NULL);
+	return rc == SC_E_NOLOG || (rc == SC_E_DATA && !has_rows);
+}

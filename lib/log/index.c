@@ -346,8 +346,9 @@ static int recover_into(struct sc_log *log, struct sc_kv *kv, struct sc_recovery
 static bool must_leave_copy(const struct sc_log *log, const struct sc_recovery *r)
 {
 	const bool needs_repair = r->needs_journal || r->torn || r->settings_changed;
+	const bool is_copy = r->has_record && !r->is_original;
 
-	return log->mode == SC_LOG_READ && r->is_copy && needs_repair;
+	return log->mode == SC_LOG_READ && is_copy && needs_repair;
 }
 
 /* As sc_index_rebuild. */
@@ -489,6 +490,17 @@ static int open_again(struct sc_log *log, bool required, struct sc_err *err)
 	if (rc == 0)
 		rc = open_index(log, required, err);
 	return sc_log_or_gone(log, rc, err);
+}
+
+void sc_index_leave(struct sc_log *log)
+{
+	struct sc_record now;
+
+	if (log->mode != SC_LOG_APPEND)
+		return;
+	sc_index_close(log);
+	if (sc_record_fetch(log, &now, NULL) && sc_record_has_gone_back(log, &now.state))
+		(void)open_again(log, false, NULL);
 }
 
 /*

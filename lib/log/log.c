@@ -368,6 +368,8 @@ void sc_log_close(struct sc_log *log)
 {
 	if (!log)
 		return;
+	if (log->has_looked)
+		sc_index_leave(log);
 	sc_log_done(log);
 	free(log);
 }

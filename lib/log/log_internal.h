@@ -378,11 +378,13 @@ int sc_walk_damage(const struct sc_log *log, uint64_t journal, uint64_t pos, uin
 struct sc_recovery {
 	struct sc_state state;
 	struct sc_kv_txn *txn;    /* an empty index to fill, or NULL */
+	struct sc_bytes *exts;    /* gets the extensions that such an index would get; may be NULL */
 	uint64_t tail;            /* where the last commit begins in the journal in use */
 	uint64_t torn;            /* a journal that was being made and holds nothing: to unlink; 0 = none */
 	bool needs_journal;       /* the active one is damaged or missing: TXN has only sources and producers */
 	bool settings_changed;    /* log->settings has a later schema, or other holes, than log.json */
-	bool is_copy;             /* index.state names another file than this index.mdb */
+	bool has_record;          /* index.state is whole, and of this log */
+	bool is_original;         /* and it was written here; otherwise the directory may be a copy */
 };
 int sc_recover(struct sc_log *log, struct sc_recovery *r, struct sc_err *err);
 /* Creates the journal that R needs, after which the recovery must be repeated. */
@@ -440,6 +442,8 @@ int sc_hole_advise_repair(const struct sc_log *log, int rc, struct sc_err *err);
 /* On a full disk the handle may be left without an index; sc_index_begin then tries again. */
 int sc_index_open(struct sc_log *log, struct sc_err *err);
 void sc_index_close(struct sc_log *log);
+/* Before a writer closes: if an older copy has taken the log's place, records the rows that it lacks. */
+void sc_index_leave(struct sc_log *log);
 int sc_index_now(struct sc_log *log, struct sc_state *ret_state, struct sc_err *err);
 /* The lock for whoever changes the log, with the state as it is. */
 int sc_index_begin(struct sc_log *log, struct sc_kv_txn **ret_txn, struct sc_state *ret_state,
@@ -567,6 +571,13 @@ int sc_find_journal_loss(struct sc_log *log, const struct sc_state *state, const
 /* From SPOT on. SC_E_NOLOG: the file that *SPOT names afterwards is not there. */
 int sc_find_row_in(struct sc_log *log, const struct sc_state *state, uint64_t offset, struct sc_spot *spot,
 		   struct sc_found *ret_found, struct sc_err *err);
+/* Sets the offset and time of the first row that is held. */
+int sc_find_first(struct sc_log *log, struct sc_state *state, struct sc_err *err);
+/*
+ * The active journal is missing, or is only a damaged anchor. A recovery would have replaced it, but the
+ * reader of a copy or through a mount performs none.
+ */
+bool sc_find_lacks_active(struct sc_log *log, const struct sc_state *state);
 
 /* lookup.c: these may reopen or rebuild the index, so recovery cannot use them */
 /* As sc_find_moved and sc_find_row_in. */

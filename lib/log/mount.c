@@ -16,21 +16,33 @@ struct look {
 	bool is_recent;          /* the mount may still show files from before it was written */
 };
 
+static bool is_recent(time_t written)
+{
+	return written + CACHED_S > sc_wall_us() / 1000000;
+}
+
 static struct look take_look(const struct sc_log *log)
 {
 	struct look look = { .is_recent = false };
 	time_t written = 0;
 
 	sc_record_fetch(log, &look.record, &written);
-	look.is_recent = written + CACHED_S > sc_wall_us() / 1000000;
+	look.is_recent = is_recent(written);
 	return look;
+}
+
+/* Where appends are refused, such a record is only what a reader of an earlier release has left. */
+static bool is_of_writers_here(const struct sc_log *log, const struct sc_record *record)
+{
+	return sc_record_is_of_this_mount(log, record) &&
+	       (log->settings.network_ok || sc_netfs_check(log->path, NULL) == 0);
 }
 
 bool sc_mount_has_writers(const struct sc_log *log)
 {
 	const struct look look = take_look(log);
 
-	return sc_record_is_of_this_mount(log, &look.record);
+	return is_of_writers_here(log, &look.record);
 }
 
 /* A record that ends earlier is an old one, which a power cut of the log's machine has left. */
@@ -55,17 +67,24 @@ static int take_news(struct sc_log *log, const struct sc_record *record, struct 
 	return may_have_settings ? sc_settings_refresh(log, err) : 0;
 }
 
+/* The byte at POS of the active journal, or -1 if there is none. */
+static int journal_byte(const struct sc_log *log, const struct sc_state *state, uint64_t pos)
+{
+	unsigned char byte = 0;
+	int fd = -1;
+	const bool exists = sc_journal_open(log, state->journal, false, &fd, NULL) == 0 &&
+			    pread(fd, &byte, 1, (off_t)pos) == 1;
+
+	sc_close(&fd);
+	return exists ? byte : -1;
+}
+
 /* The last line ends with LF, where a journal that is not up to date has its preallocated zeros. */
 static bool journal_reaches(const struct sc_log *log, const struct sc_state *state)
 {
-	const bool has_rows = state->last >= state->journal;
-	char last = 0;
-	int fd = -1;
-	const bool has_end = sc_journal_open(log, state->journal, false, &fd, NULL) == 0 &&
-			     pread(fd, &last, 1, (off_t)state->end - 1) == 1;
+	const int last = journal_byte(log, state, state->end - 1);
 
-	sc_close(&fd);
-	return has_end && (last == '\n' || !has_rows);
+	return state->last >= state->journal ? last == '\n' : last >= 0;
 }
 
 /* Every seal, compaction, trim and new journal changes the active journal or one of the counts. */
@@ -82,11 +101,29 @@ static bool files_match(struct sc_log *log, const struct sc_state *state)
 	       log->listed.count == state->segments;
 }
 
-/* Either a writer is about to publish more, or this is a copy whose record was copied first. */
+/*
+ * Either a writer is about to publish more, or this is a copy whose record was copied first. The next
+ * commit of a copy may be damaged, so anything but zeros after the end counts.
+ */
 static bool is_passed(struct sc_log *log, const struct sc_state *state)
 {
 	return state->floor < log->settings.floor.offset || state->next < log->settings.next ||
-	       sc_journal_passes(log, state, NULL) != 0;
+	       journal_byte(log, state, state->end) > 0 || sc_journal_passes(log, state, NULL) != 0;
+}
+
+/* On a slow feed, the record is old although a commit is in progress. */
+static bool has_recent_journal(const struct sc_log *log)
+{
+	struct sc_names names = { NULL, 0 };
+	struct stat st = { .st_mtime = 0 };
+	int fd = -1;
+
+	if (sc_journal_list(log, &names, NULL, NULL) == 0 && names.count &&
+	    sc_journal_open(log, names.items[names.count - 1], false, &fd, NULL) == 0)
+		(void)fstat(fd, &st);
+	sc_close(&fd);
+	sc_journal_list_done(&names);
+	return is_recent(st.st_mtime);
 }
 
 /* True and *RET_RECORD if a writer publishes within LIMIT_MS. */
@@ -127,6 +164,7 @@ int sc_mount_open(struct sc_log *log, struct sc_err *err)
 	const struct sc_state *state = &look.record.state;
 	const bool has_all_rows = look.record.check && !is_passed(log, state);
 	struct sc_record newer;
+	bool may_publish;
 
 	log->mount.check = look.record.check;
 	log->mount.is_settled = has_all_rows && files_match(log, state);
@@ -137,7 +175,9 @@ int sc_mount_open(struct sc_log *log, struct sc_err *err)
 		return state->floor > log->settings.floor.offset ? sc_settings_refresh(log, err)
 								 : 0;
 	}
-	if (look.is_recent && await_news(log, PUBLICATION_MS, &newer))
+	may_publish = look.is_recent ||
+		      (look.record.check && !has_all_rows && has_recent_journal(log));
+	if (may_publish && await_news(log, PUBLICATION_MS, &newer))
 		return take_news(log, &newer, err);
 	return scan(log, err);
 }
@@ -159,7 +199,7 @@ int sc_mount_poll(struct sc_log *log, struct sc_err *err)
 	if (sc_log_moved(log))
 		return 1;
 	if (is_news(log, record))
-		return sc_record_is_of_this_mount(log, record) ? 1 : take_news(log, record, err);
+		return is_of_writers_here(log, record) ? 1 : take_news(log, record, err);
 	/* A log that has lost its record may be gone or replaced, which a cached stat would hide. */
 	if (!record->check && log->mount.check)
 		return sc_settings_refresh(log, err);

@@ -119,11 +119,14 @@ bool sc_record_is_of_this_mount(const struct sc_log *log, const struct sc_record
 }
 
 /* The device is not compared, because a disk can get another number when it is mounted again. */
-bool sc_record_is_copied(const struct sc_log *log, const struct sc_record *r)
+bool sc_record_is_original(const struct sc_log *log, const struct sc_record *r)
 {
 	struct stat st;
 
-	return stat_index(log, &st) && (uint64_t)st.st_ino != r->ino;
+	if (stat_index(log, &st))
+		return (uint64_t)st.st_ino == r->ino;
+	/* An index that was deleted leaves its lock file, unlike one that was never copied. */
+	return faccessat(log->dir_fd, SC_INDEX_FILE "-lock", F_OK, 0) == 0;
 }
 
 bool sc_record_ours(const struct sc_log *log, const struct sc_record *r)

@@ -38,8 +38,8 @@ bool sc_record_names_open_index(const struct sc_log *log, const struct sc_record
  * nothing, because two clients of one server can have the same.
  */
 bool sc_record_is_of_this_mount(const struct sc_log *log, const struct sc_record *r);
-/* There is an index.mdb, but not the one that it names, so this directory is a copy. */
-bool sc_record_is_copied(const struct sc_log *log, const struct sc_record *r);
+/* It was written in this directory. One that was copied here does not name the inode of index.mdb. */
+bool sc_record_is_original(const struct sc_log *log, const struct sc_record *r);
 /* It names this log, and the boot id of this handle. */
 bool sc_record_ours(const struct sc_log *log, const struct sc_record *r);
 /*

@@ -132,10 +132,17 @@ static int learn_schemas(struct scan *s, struct sc_span exts)
 	return rc;
 }
 
+static int keep_exts(struct scan *s, struct sc_span exts)
+{
+	if (s->r->exts && sc_bytes_put(s->r->exts, exts.data, exts.len) < 0)
+		return sc_err_nomem(s->err, "cannot list the sources");
+	return learn_schemas(s, exts);
+}
+
 static int apply_exts(struct scan *s, struct sc_span exts)
 {
 	struct sc_ext ext;
-	int rc = learn_schemas(s, exts);
+	int rc = keep_exts(s, exts);
 
 	while (s->r->txn && rc == 0 && sc_ext_next(&exts, &ext))
 		rc = sc_source_apply(s->r->txn, &ext, s->err);
@@ -145,7 +152,7 @@ static int apply_exts(struct scan *s, struct sc_span exts)
 /* A commit is whole: its state becomes the log's. */
 static int take_commit(struct scan *s)
 {
-	int rc = learn_schemas(s, sc_span(s->exts.data, s->exts.len));
+	int rc = keep_exts(s, sc_span(s->exts.data, s->exts.len));
 
 	if (rc == 0 && s->r->txn)
 		rc = sc_index_put_commit(s->r->txn, &s->places, &s->exts, s->err);
@@ -699,28 +706,6 @@ static int scan_journals(struct scan *s, const struct sc_names *names)
 		       : 0;
 }
 
-/* Sets the offset and time of the first row that is held. */
-static int find_first(struct sc_log *log, struct sc_state *state, struct sc_err *err)
-{
-	struct sc_found found = { .offset = 0 };
-	struct sc_spot spot;
-	int rc;
-
-	do {
-		const uint64_t offset = MAX(state->floor, found.lost.to.offset);
-
-		rc = sc_find_spot(log, offset, &spot, err);
-		while (rc == 1 &&
-		       (rc = sc_find_row_in(log, state, offset, &spot, &found, err)) == SC_E_NOLOG)
-			rc = sc_find_moved(log, offset, &spot, err);
-	} while (rc == 1 && found.lost.absent);
-	if (rc == 1 && found.offset < state->next) {
-		state->first = found.offset;
-		state->first_us = found.block.appended_us;
-	}
-	return rc < 0 && rc != SC_E_DATA ? rc : 0;
-}
-
 /* The holes that were found replace those of log.json, so a healed one is forgotten. */
 static void note_holes(struct scan *s)
 {
@@ -740,7 +725,8 @@ static void read_known(struct scan *s)
 	if (sc_record_fetch(s->log, &record, NULL)) {
 		s->known = record.state;
 		s->known_is_exact = sc_record_ours(s->log, &record);
-		s->r->is_copy = sc_record_is_copied(s->log, &record);
+		s->r->has_record = true;
+		s->r->is_original = sc_record_is_original(s->log, &record);
 	}
 	if (sc_record_has_gone_back(s->log, &s->known)) {
 		s->known = s->log->acknowledged;
@@ -787,7 +773,7 @@ int sc_recover(struct sc_log *log, struct sc_recovery *r, struct sc_err *err)
 	if (rc == 0 && !(r->needs_journal && r->txn)) {
 		note_holes(&s);
 		if (r->state.rows > r->state.floor_rows && r->state.floor < r->state.next)
-			rc = find_first(log, &r->state, err);
+			rc = sc_find_first(log, &r->state, err);
 	}
 	free(s.holes.items);
 	sc_bytes_done(&s.exts);

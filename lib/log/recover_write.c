@@ -39,14 +39,14 @@ static bool set_modified(int fd, struct timespec modified)
 static int rewrite(struct sc_log *log, const struct sc_recovery *r, struct sc_span commit,
 		   struct sc_err *err)
 {
-	const bool reads_copy = log->mode == SC_LOG_READ && r->is_copy;
+	const bool reads_copy = log->mode == SC_LOG_READ && !r->is_original;
 	struct stat before;
 	const bool may_set_time = fstat(log->journal_fd, &before) == 0 &&
 				  set_modified(log->journal_fd, before.st_mtim);
 	int rc;
 
 	/* Only its owner can set a file's time. No sync of ours has failed on a copied file. */
-	if (reads_copy && !may_set_time)
+	if (reads_copy && r->has_record && !may_set_time)
 		return 0;
 	rc = sc_journal_write(log, commit.data, commit.len, r->tail, err);
 	if (reads_copy)

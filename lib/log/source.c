@@ -4,6 +4,7 @@
 #include "base/file.h"
 #include "base/search.h"
 #include "log/log_internal.h"
+#include "log/mount.h"
 
 #define ATTEMPTS 16 /* a seal may remove the journal */
 
@@ -63,17 +64,20 @@ static int learn(struct facts *facts, const struct sc_ext *ext)
 static int read_exts(struct sc_log *log, const struct sc_state *state, struct sc_bytes *exts,
 		     struct sc_err *err)
 {
+	uint64_t last_good = state->journal - 1;
 	struct sc_block block;
 	struct sc_walk walk;
 	const char *data;
 	int rc = sc_walk_open(&walk, log, state->journal, 0, state->end, 256u << 10, err);
 
 	sc_bytes_clear(exts);
-	while (rc >= 0 && (rc = sc_walk_next(&walk, SC_WALK_CHECK, &block, &data, err)) == 1)
+	while (rc >= 0 && (rc = sc_walk_next(&walk, SC_WALK_CHECK, &block, &data, err)) == 1) {
+		last_good = block.last;
 		if (sc_bytes_put(exts, data + SC_BLOCK_HEAD, block.ext_len) < 0)
 			rc = sc_err_nomem(err, "cannot list the sources");
+	}
 	if (rc == SC_E_DATA)
-		rc = sc_walk_damage(log, state->journal, walk.pos, 0, err);
+		rc = sc_walk_damage(log, state->journal, walk.pos, last_good, err);
 	sc_walk_close(&walk);
 	return rc;
 }
@@ -91,6 +95,12 @@ static int learn_all(struct sc_log *log, int kind, struct facts *facts, struct s
 		rc = sc_index_now(log, &state, err);
 		if (rc == 0)
 			rc = read_exts(log, &state, &facts->exts, err);
+	}
+	rc = sc_mount_or_stale(log, rc, err);
+	if ((rc == SC_E_DATA || rc == SC_E_NOLOG) && !sc_log_shares_index(log)) {
+		/* No recovery has replaced the damaged journal, so find what one would keep. */
+		sc_bytes_clear(&facts->exts);
+		rc = sc_recover(log, &(struct sc_recovery){ .exts = &facts->exts }, err);
 	}
 	rest = sc_bytes_span(&facts->exts);
 	while (rc == 0 && sc_ext_next(&rest, &ext))

@@ -360,10 +360,10 @@ static int check_end(struct verify *v, uint64_t from)
 static int explain(struct verify *v, int rc, uint64_t at)
 {
 	struct sc_state now;
+	const bool lacks_rows = rc == SC_E_DATA || rc == SC_E_NOLOG || rc == SC_E_BUSY;
 	uint64_t earliest;
 
-	if ((rc != SC_E_DATA && rc != SC_E_NOLOG) || sc_index_now(v->log, &now, NULL) < 0 ||
-	    at >= now.floor)
+	if (!lacks_rows || sc_index_now(v->log, &now, NULL) < 0 || at >= now.floor)
 		return rc;
 	earliest = now.first ? now.first : now.next;
 	sc_err_set(v->err, SC_E_REFUSED, "cannot verify",
@@ -377,6 +377,15 @@ static int explain(struct verify *v, int rc, uint64_t at)
 	return SC_E_REFUSED;
 }
 
+/* A copy that was made during a seal can lack the new, empty journal. No row is lost with it. */
+static bool is_missing_without_rows(struct verify *v, const struct sc_spot *spot)
+{
+	const struct sc_state *state = &v->state;
+
+	return !spot->sealed && spot->place.journal == state->journal &&
+	       state->last < state->journal && sc_find_lacks_active(v->log, state);
+}
+
 static int check_files(struct verify *v, uint64_t from)
 {
 	uint64_t at = v->from ? v->from : 1;
@@ -388,6 +397,8 @@ static int check_files(struct verify *v, uint64_t from)
 		v->to = v->state.next - 1; /* what is appended meanwhile is not part of it */
 	while (rc == 1) {
 		rc = check_gap(v, at, spot.begin);
+		if (rc == 0 && is_missing_without_rows(v, &spot))
+			return 0;
 		if (rc == 0)
 			rc = check_file(v, &spot);
 		if (rc == SC_E_NOLOG) {

@@ -294,7 +294,8 @@ read_after_seal() { # KIND
 }
 
 # The journal is always one commit ahead of index.state, as it is during each sync. The reader is suspended at its first pause.
-@test "a reader through a mount prints no commit that a busy appender has yet to sync" {
+# waits_for_record AGE: index.state is that old, and the reader finds later commits in the journal.
+waits_for_record() {
 	local pauses=clock_nanosleep,nanosleep
 
 	for n in 1 2 3; do
@@ -302,6 +303,7 @@ read_after_seal() { # KIND
 		cp host/t/index.state state$n
 	done
 	cp state1 host/t/index.state
+	touch -d "-$1" host/t/index.state
 	mount_host bindfs remote
 	start reader "${tracer[@]}" -D -e trace=$pauses -e inject=$pauses:signal=STOP:when=1 sc-log read remote/t
 	wait_for suspended_or_ended reader
@@ -311,6 +313,9 @@ read_after_seal() { # KIND
 	[[ $ended == 0 ]]
 	[[ $(<reader.out) == @("$(rows 1 1)"|"$(rows 1 2)") ]]
 }
+
+@test "a reader through a mount prints no commit that a busy appender has yet to sync" { waits_for_record 0sec; }
+@test "nor one that a slow feed's appender has yet to sync" { waits_for_record 1hour; }
 
 suspended_or_ended() { has trace 'stopped by SIGSTOP' || ! running "$1"; }
 
@@ -336,6 +341,30 @@ has_all_rows_of_copy() {
 		prints <(rows 1 9) sc-log read $kind.restored/t
 	done
 	unchanged before
+}
+
+@test "damage just after an older record does not pass for the end of a copy" {
+	add t 1 3
+	cp t/index.state old
+	for n in 4 5 6; do add t $n $n; done
+	cp -r t host/
+	cp old host/t/index.state
+	sed -i 's/\[4,4\]/[4,X]/' host/t/journal/*
+	mount_host bindfs remote
+	run -75 --separate-stderr sc-log read remote/t
+	[[ $output == "$(rows 1 3)" ]]
+}
+
+@test "an index that was built through a mount hides no row, once the log cannot be written there" {
+	mount_host bindfs remote
+	# Only the readers of earlier releases could leave such an index in a log that is not forced.
+	add remote/t 1 3 --force-network-fs
+	jq 'del(.checksum) | .settings.network_ok = false' host/t/log.json >unforced
+	cat unforced >host/t/log.json
+	cp -a host/t t
+	add t 4 6
+	rsync -aI t/journal/ host/t/journal/
+	prints <(rows 1 6) sc-log read remote/t
 }
 
 @test "a new rsync copy whose index.state is older than its journal is read and restored whole" {

@@ -138,6 +138,29 @@ reports_loss() {
 	reports_loss 2 5
 }
 
+@test "an appender that ends before its next row still records the loss" {
+	copy_too_early
+	rename_copy
+	finish_appender
+	rm appender.in
+	start_appender d/t
+	reports_loss 2 2
+}
+
+@test "so does a sealer that watches the log" {
+	add d/t 1 1
+	start sealer sc-seal -v d/t --watch --interval 50ms
+	wait_for has sealer.err watching
+	cp -a d new
+	add d/t 2 2
+	stop sealer STOP
+	rename_copy
+	stop sealer CONT
+	wait_for test -e d/t/journal/00000000000000000003.journal
+	start_appender d/t
+	reports_loss 2 2
+}
+
 @test "a follower stops at the lost rows, instead of skipping their offsets" {
 	start_appender d/t
 	commit 1

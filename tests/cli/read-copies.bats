@@ -96,6 +96,64 @@ files_of() { find "$1" -type f ! -name 'index.*' ! -name damage.state ! -name '.
 	sc-log verify c
 }
 
+@test "nor does one whose record has arrived before index.mdb" {
+	add t 1 3
+	rsync -a --exclude 'index.mdb*' t/ c/
+	add t 4 6
+	cp t/index.state c
+	files_of c >before
+	run -65 sc-log read c
+	files_of c | diff before -
+}
+
+@test "rsync also repeats a missed write in a copy that it keeps without an index" {
+	add t 1 3
+	date_back 20 t
+	touch -r t/$journal that-second
+	rsync -a --exclude 'index.*' t/ c/
+	add t 4 6
+	touch -r that-second t/$journal
+	prints <(rows 1 3) sc-log read c
+	rsync -a --delete-excluded --exclude 'index.*' t/ c/
+	prints <(rows 1 6) sc-log read c
+}
+
+# The copy c has rows 1 to 3 in a segment, and the position 3 of a source.
+sealed_copy() { # [LAST]: of further rows
+	rows 1 3 | sc-log append -q --create --source feed t
+	sc-seal -q --force t
+	if [[ $# -gt 0 ]]; then add t 4 "$1"; fi
+	cp -a t c
+}
+
+@test "a copy that lacks its active journal is described and restored, with the loss" {
+	sealed_copy 6
+	rm c/journal/*
+	files_of c >before
+	[[ $(sc-log info --json c | jq -c '[.health, .sources.feed]') == '["critical",3]' ]]
+	run -1 sc-log backup c b
+	run -0 sc-log restore r --backup c
+	[[ $output == *'4 to 6'* && $(sc-log source r feed) == 3 ]]
+	run -65 --separate-stderr sc-log read r
+	[[ $output == "$(rows 1 3)" ]]
+	files_of c | diff before -
+}
+
+@test "a copy that lacks only an empty journal is whole" {
+	sealed_copy
+	rm c/journal/*
+	[[ $(sc-log verify c) == "$(sc-log verify t)" ]]
+	sc-log check c
+	sc-log backup -q c b
+	[[ $(sc-log verify b) == "$(sc-log verify t)" && $(sc-log source b feed) == 3 ]]
+}
+
+@test "info describes a copy whose active journal is damaged" {
+	sealed_copy 6
+	sed -i 's/\[5,5\]/[5,X]/' c/journal/*
+	[[ $(sc-log info --json c | jq -c '[.health, .sources.feed]') == '["critical",3]' ]]
+}
+
 @test "a copy whose log.json has not arrived yet keeps the old one as it is" {
 	echo '{"type":"object","properties":{"n":{"type":"integer"}},"required":["n"]}' >first
 	jq '.properties.m = {type: ["integer", "null"]}' first >second

@@ -14,6 +14,7 @@
 #include "log/build/build_internal.h"
 #include "log/hole.h"
 #include "log/layout.h"
+#include "log/mount.h"
 #include "log/report/side.h"
 #include "log/stored.h"
 
@@ -26,7 +27,7 @@ struct copy {
 	struct sc_build *build;
 	struct sc_state state; /* of `from`, when the attempt began */
 	const struct sc_ranges *accepted;
-	bool has_blocks, is_checked;
+	bool has_blocks, is_checked, lacks_end;
 };
 
 static int copy_file(void *source, int fd, const char *path, struct sc_err *err)
@@ -81,6 +82,8 @@ static int copy_journals(struct copy *c, const struct sc_sealed *last, struct sc
 	uint64_t name = 0, end;
 	int rc = sc_blocks_start(c->from, &name, err);
 
+	if (!name)
+		name = c->state.journal;
 	/* A restore leaves a gap after the last segment, and a killed seal leaves its journals. */
 	if (rc == 0 && last) {
 		name = MAX(name, last->next);
@@ -94,6 +97,8 @@ static int copy_journals(struct copy *c, const struct sc_sealed *last, struct sc
 	if (name > c->state.journal)
 		return SC_E_NOLOG; /* sealed since */
 	for (uint64_t next = 0; rc == 0 && name; name = next) {
+		if (name == c->state.journal && c->lacks_end)
+			break;
 		rc = sc_find_journal(c->from, &c->state, name, &end, &next, err);
 		if (rc == 0)
 			rc = copy_journal(c, name, end, err);
@@ -125,6 +130,7 @@ static int attempt(struct copy *c, struct sc_err *err)
 	size_t count = 0;
 	int rc = sc_index_now(c->from, &c->state, err);
 
+	c->lacks_end = rc == 0 && sc_find_lacks_active(c->from, &c->state);
 	if (rc == 0 && (c->build->log.settings.holes.count ||
 			sc_ranges_overlap(c->accepted, c->state.floor, c->state.next)))
 		return attempt_verbatim(c, err);
@@ -230,6 +236,9 @@ static int copy_rows(struct copy *c, uint64_t next, struct sc_err *err)
 
 	for (int i = 0; i < ATTEMPTS && rc == SC_E_NOLOG; i++)
 		rc = attempt(c, err);
+	if (rc == 0 && c->lacks_end)
+		rc = sc_build_lost_end(c->build, c->from, err);
+	rc = rc == SC_E_NOLOG ? sc_mount_or_stale(c->from, rc, err) : rc;
 	if (rc == SC_E_NOLOG && sc_hole_read(c->from, s->floor, UINT64_MAX, err) == SC_E_DATA)
 		rc = SC_E_DATA;
 	if (rc == SC_E_DATA)
@@ -252,7 +261,9 @@ static int copy_rows(struct copy *c, uint64_t next, struct sc_err *err)
 					: 0;
 	rc = sc_journal_sync_dir(&c->build->log, err);
 	/* The last journal stays active: if it is empty, shipping could not get past it. */
-	return rc < 0 ? rc : sc_build_finish(c->build, c->build->state.journal, err);
+	return rc < 0 ? rc
+		      : sc_build_finish(c->build, c->lacks_end ? s->next : c->build->state.journal,
+					err);
 }
 
 int sc_build_copy(struct sc_log *from, const struct sc_ranges *accepted, const char *path,

@@ -26,6 +26,8 @@ struct sc_build {
 /* Starts from b->state and FACTS. */
 int sc_build_begin_journals(struct sc_build *b, struct sc_span facts, struct sc_err *err);
 /* Syncs the last journal, and adds an empty one that begins at NEXT, unless that is the last. */
+/* FROM has lost its active journal. The next journal counts those rows as lost. */
+int sc_build_lost_end(struct sc_build *b, struct sc_log *from, struct sc_err *err);
 int sc_build_end_journals(struct sc_build *b, uint64_t next, struct sc_err *err);
 void sc_build_close_journals(struct sc_build *b);
 

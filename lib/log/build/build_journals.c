@@ -181,6 +181,22 @@ int sc_build_add_block(struct sc_build *b, const struct sc_block *block, const c
 	return 0;
 }
 
+int sc_build_lost_end(struct sc_build *b, struct sc_log *from, struct sc_err *err)
+{
+	struct sc_bytes exts = { .max = SIZE_MAX / 2 };
+	struct sc_recovery found = { .exts = &exts };
+	int rc = sc_recover(from, &found, err);
+
+	if (rc == 0)
+		rc = apply_exts(b, sc_bytes_span(&exts), err);
+	if (rc == 0)
+		rc = sync_journal(b, err);
+	sc_bytes_done(&exts);
+	b->state = found.state;
+	b->lost_end = true;
+	return rc;
+}
+
 int sc_build_end_journals(struct sc_build *b, uint64_t next, struct sc_err *err)
 {
 	int rc = sync_journal(b, err);
