@@ -133,8 +133,9 @@ static int examine_rows(struct sc_exam *e, struct sc_err *err)
 	return rc;
 }
 
-/* The command that seals the log, and with ARCHIVES also uploads to its recorded archive. */
-static const char *seal_command(const struct sc_exam *e, bool archives, char text[PATH_MAX])
+/* The command that seals the log. With ARCHIVES it uses the recorded archive, and then SHIPS too. */
+static const char *seal_command(const struct sc_exam *e, bool archives, bool ships,
+				char text[PATH_MAX])
 {
 	struct sc_bytes out = sc_bytes_fixed(text, PATH_MAX - 1);
 	struct sc_archive_record record = { .epoch = 0 };
@@ -143,7 +144,7 @@ static const char *seal_command(const struct sc_exam *e, bool archives, char tex
 	sc_bytes_putf(&out, "sc-seal %s", SC_WORD(e->path));
 	if (archives && sc_archive_record_read(e->log, &record, NULL) == 0 && record.url[0]) {
 		sc_archive_record_directory(&record, base);
-		sc_bytes_putf(&out, " --archive %s", SC_WORD(base));
+		sc_bytes_putf(&out, " --archive %s%s", SC_WORD(base), ships ? " --ship" : "");
 	}
 	sc_archive_record_done(&record);
 	text[out.len] = '\0';
@@ -170,7 +171,7 @@ static void examine_backlog(struct sc_exam *e)
 	    h->unarchived_ms > SC_HEALTH_DAILY_MS)
 		sc_exam_add(e, SC_FOUND_ARCHIVE_BEHIND,
 			    "the archive is %s behind, run: " SC_CMD "%s" SC_CMD_END,
-			    SC_DURATION(h->unarchived_ms), seal_command(e, true, command));
+			    SC_DURATION(h->unarchived_ms), seal_command(e, true, false, command));
 }
 
 static void examine_clock(struct sc_exam *e)
@@ -229,7 +230,7 @@ static void examine_maintenance(struct sc_exam *e)
 	else if (jobs && !explains_maintenance(e->h))
 		sc_exam_add(e, report.failing ? SC_FOUND_MAINTENANCE : SC_FOUND_MISCONFIGURED,
 			    "%s; this lasts until sc-seal succeeds, run: " SC_CMD "%s" SC_CMD_END,
-			    report.text, seal_command(e, archives, command));
+			    report.text, seal_command(e, archives, report.ships, command));
 	sc_exam_mark_quote(e, SC_FOUND_MAINTENANCE, &report);
 }
 

@@ -31,6 +31,55 @@ consumer() { sc-log info t --json | jq -e ".consumers[0] | $1"; }
 kill_at_rename() { run -137 env LD_PRELOAD="$SC_BUILD/fault/fail.so" SC_FAIL="rename:1:0:$PWD/$1:killed" \
 	ASAN_OPTIONS=verify_asan_link_order=0 "${@:2}"; }
 
+shipped_rows() { sc-catchup A/t | wc -l; }
+
+@test "after a failed shipment, the advised command ships" {
+	sc-seal t -A A --ship
+	rows
+	run -74 env LD_PRELOAD="$SC_BUILD/fault/fail.so" SC_FAIL="sync:1+:5:$PWD/A:failed" \
+		ASAN_OPTIONS=verify_asan_link_order=0 sc-seal t -A A --ship
+	verdict 0 2 2 maintenance
+	follow_advice
+	verdict 0 0 0 ''
+	[[ $(shipped_rows) == 10 ]]
+}
+
+@test "so does the one after a shipment that was killed" {
+	sc-seal t -A A --ship
+	rows
+	run -137 env LD_PRELOAD="$SC_BUILD/fault/fail.so" SC_FAIL="sync:1:0:$PWD/A:killed" \
+		ASAN_OPTIONS=verify_asan_link_order=0 sc-seal t -A A --ship
+	verdict 120 2 2 maintenance
+	follow_advice
+	[[ $(shipped_rows) == 10 ]]
+}
+
+@test "so does the one after a shipment that failed at its start" {
+	local wrong=(sc-seal t -A A --ship --metrics-file missing/metrics)
+
+	sc-seal t -A A --ship
+	rows
+	run ! "${wrong[@]}"
+	shift_clock 700
+	run ! "${with_clock[@]}" "${wrong[@]}"
+	verdict 700 2 2 maintenance
+	follow_advice
+	[[ $(shipped_rows) == 10 ]]
+}
+
+@test "the advice does not add --ship to a job without it, even after an earlier shipment has failed" {
+	local failing=(env LD_PRELOAD="$SC_BUILD/fault/fail.so" SC_FAIL="sync:1+:5:$PWD/A:failed" ASAN_OPTIONS=verify_asan_link_order=0)
+
+	sc-seal t -A A --ship
+	rows
+	run -74 "${failing[@]}" sc-seal t -A A --ship
+	sc-seal t -A A --ship
+	rows
+	run -74 "${failing[@]}" sc-seal t -A A --force
+	verdict 0 2 2 maintenance
+	[[ $output == *--archive* && $output != *--ship* ]]
+}
+
 @test "only a run that uses the archive clears its failure" {
 	sc-seal t --force -A A
 	rows

@@ -14,7 +14,7 @@
 #define KILLS_MAX 1       /* of a consumer without progress; one may have been a power cut */
 #define SERVED "/served"
 
-static uint64_t this_boot(void)
+uint64_t sc_jobs_boot(void)
 {
 	char boot[SC_UUID_TEXT];
 
@@ -37,7 +37,7 @@ static bool has_had_time_to_restart(uint64_t since_us)
 
 bool sc_jobs_is_overdue(const struct sc_status *status)
 {
-	if (status->run_boot == this_boot())
+	if (status->run_boot == sc_jobs_boot())
 		return has_had_time_to_restart(status->updated_us);
 	/* A single run that a reboot has cut off is repeated on its schedule. */
 	return status->is_service && !sc_jobs_is_booting(0);
@@ -72,6 +72,8 @@ static struct sc_status load(const char *log)
 
 static void store(const char *log, struct sc_status *status)
 {
+	if (!((status->running | status->failing | status->slipped) & SC_JOB_ARCHIVE))
+		status->ships = false;
 	status->started_us = status->failing ? 0 : (uint64_t)sc_wall_us();
 	if (status->running || status->failing || status->slipped)
 		(void)sc_status_write(log, SC_STATUS_MAINTENANCE, status, NULL);
@@ -102,12 +104,12 @@ static uint64_t fail_earlier_runs(const char *log, struct sc_status *status)
 	if (status->damaged)
 		fail(status, SC_JOB_SEAL | SC_JOB_ARCHIVE,
 		     "the result of an earlier run is unknown");
-	if (killed && status->run_boot == this_boot())
+	if (killed && status->run_boot == sc_jobs_boot())
 		fail_as_killed(status, killed);
 	return killed;
 }
 
-int sc_jobs_begin(const char *log, bool archives, bool is_service)
+int sc_jobs_begin(const char *log, bool archives, bool ships, bool is_service)
 {
 	int lock_fd = sc_status_lock(log), hold_fd;
 	struct sc_status status = load(log);
@@ -116,7 +118,8 @@ int sc_jobs_begin(const char *log, bool archives, bool is_service)
 	status.running &= ~killed;
 	status.is_service = is_service || (status.running && status.is_service);
 	status.running |= jobs_of(archives);
-	status.run_boot = this_boot();
+	status.ships |= ships;
+	status.run_boot = sc_jobs_boot();
 	store(log, &status);
 	hold_fd = sc_status_hold(log, holder_of(archives));
 	sc_close(&lock_fd);
@@ -136,6 +139,7 @@ static void apply(struct sc_status *status, const struct sc_jobs_result *result,
 		     status->failing || status->slipped ? "an earlier run of sc-seal failed" : "");
 	if (!result->failed)
 		return;
+	status->ships |= result->ships;
 	if (result->may_be_slip) {
 		if (!(status->slipped & result->failed))
 			status->slipped_us = now_us;
@@ -253,7 +257,7 @@ bool sc_jobs_update_consumer(struct sc_status *status, const struct sc_consumer_
 	}
 	status->finished = finished;
 	status->end = run->end;
-	status->run_boot = this_boot();
+	status->run_boot = sc_jobs_boot();
 	return has_changed || was_failing != status->failing;
 }
 
@@ -261,7 +265,7 @@ struct sc_last_run sc_jobs_last_run(const struct sc_status *status)
 {
 	/* After a kill or a power cut, the report is older than the cursor. */
 	const bool may_be_stale = (status->end == SC_RUN_UNFINISHED && !status->failing) ||
-				  status->run_boot != this_boot();
+				  status->run_boot != sc_jobs_boot();
 
 	return (struct sc_last_run){ .exists = status->updated_us && !status->retired,
 				     .failing = status->failing,

@@ -15,6 +15,7 @@
 
 #include "log/report/status.h"
 
+uint64_t sc_jobs_boot(void); /* identifies this boot in a report */
 /* Whether the machine has booted since ALIVE_US, so recently that its services may still start. */
 bool sc_jobs_is_booting(uint64_t alive_us);
 /* Whether the unfinished run of STATUS, which nobody holds, should have been restarted by now. */
@@ -27,12 +28,13 @@ struct sc_jobs_result {
 	unsigned succeeded, failed; /* a job in both has failed */
 	bool may_be_slip;           /* wrong arguments: the job is failing only if they recur */
 	bool is_unattended;         /* the run has no terminal */
+	bool ships;                 /* it has --ship */
 	const char *reason;
 	struct sc_commands commands; /* in the reason */
 };
 
 /* Returns the descriptor that holds the report, or -1. A service is expected back after a reboot. */
-int sc_jobs_begin(const char *log, bool archives, bool is_service);
+int sc_jobs_begin(const char *log, bool archives, bool ships, bool is_service);
 void sc_jobs_record(const char *log, const struct sc_jobs_result *result);
 void sc_jobs_end(const char *log, bool archives, int *hold_fd);
 /* A run that ended before sc_jobs_begin. */

@@ -48,6 +48,7 @@ struct sc_status {
 	uint64_t stuck_us;                /* since when it seems to refuse the cursor, or 0 */
 	uint64_t polled_us;               /* when a response or command last ended well */
 	uint64_t has_command;             /* its source is --source-cmd, so it has no URL */
+	uint64_t first_boot;              /* sc_jobs_boot of the first capture that recorded one */
 	/* A consumer, which also has started_us, end and restarts; see log/report/jobs.h. */
 	uint64_t finished, set_aside, retired;
 	char skip_file[1024]; /* in which a local one last set rows aside */
@@ -55,6 +56,7 @@ struct sc_status {
 	uint64_t failing, run_boot, is_service;
 	/* sc-seal: the jobs that were begun, that the text is about, and that had wrong arguments. */
 	uint64_t running, text_jobs, slipped;
+	uint64_t ships;      /* a run whose archiving is unfinished or has failed had --ship */
 	uint64_t slipped_us; /* when they first had */
 	uint64_t unattended; /* those of `slipped` whose error nobody saw at a terminal */
 };
