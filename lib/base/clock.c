@@ -30,6 +30,11 @@ int64_t sc_mono_us(void)
 	return fake_mono_us ? fake_mono_us() : now_us(CLOCK_MONOTONIC);
 }
 
+int64_t sc_uptime_us(void)
+{
+	return now_us(CLOCK_BOOTTIME);
+}
+
 #ifdef SC_TEST_HOOKS
 void sc_clock_set(int64_t (*wall_us)(void), int64_t (*mono_us)(void))
 {

@@ -14,6 +14,7 @@
 
 int64_t sc_wall_us(void);
 int64_t sc_mono_us(void);
+int64_t sc_uptime_us(void); /* unlike sc_mono_us, it runs while the machine is suspended */
 void sc_clock_set(int64_t (*wall_us)(void), int64_t (*mono_us)(void)); /* NULL = the real one */
 /* "2026-11-30T00:12:01.123456Z": 27 bytes and a NUL. */
 #define SC_TIME_TEXT 28

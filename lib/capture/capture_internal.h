@@ -190,6 +190,8 @@ struct sc_feed_listening {
 	struct sc_err thrown_out;
 	char reason[320];  /* for the next outage */
 	int64_t opened_us; /* the last connection */
+	int64_t booted_us; /* when the machine started, by the clock as it was last read */
+	int64_t outage_uptime_us; /* when the last outage was recorded */
 	int64_t burst_us;
 	uint64_t burst_rows;
 	bool has_outage; /* that can be extended */

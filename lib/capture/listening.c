@@ -11,6 +11,8 @@
 #define TICK_MS 1000
 #define BURST_US 1000 /* in which only so many rows are examined, unless they are paired */
 #define BURST_ROWS 16
+#define STEP_US 60000000                  /* a smaller correction of the clock is ignored */
+#define CORRECTION_US INT64_C(3600000000) /* how long after an outage the clock may be corrected */
 
 int sc_feed_output(struct sc_capture *c, struct sc_span lines, struct sc_err *err)
 {
@@ -61,11 +63,38 @@ static void mark_change(struct sc_capture *c, enum sc_feed_change change)
 	sc_feed_mark(c, sc_mark_connection(&c->marks, change, 0, ""));
 }
 
+static void extend_outage(struct sc_capture *c, int64_t ended_us)
+{
+	if (c->listening.has_outage)
+		mark_outage(c, SC_MARK_EXTENSION, (struct sc_outage){ .ended_us = ended_us }, "");
+}
+
+/*
+ * A machine without a clock battery boots with an old time, so its outage is dated too short. When the
+ * clock is corrected, that outage must reach the present, or the hours without power would count as
+ * recorded. A step between two connections is inside the next outage anyway. True if it has extended one.
+ */
+static bool follow_clock(struct sc_capture *c, int64_t wall_us)
+{
+	struct sc_feed_listening *l = &c->listening;
+	const int64_t uptime_us = sc_uptime_us(), booted_us = wall_us - uptime_us;
+	const bool has_stepped = booted_us - l->booted_us > STEP_US;
+	const bool may_be_misdated = c->report.has_rebooted &&
+				     uptime_us - l->outage_uptime_us <= CORRECTION_US;
+
+	l->booted_us = booted_us;
+	if (!has_stepped || !may_be_misdated || !sc_outcome_ends_outage(l->outcome))
+		return false;
+	extend_outage(c, wall_us);
+	return true;
+}
+
 static void add_outage(struct sc_capture *c, const struct sc_watch_action *a)
 {
 	struct sc_feed_listening *l = &c->listening;
 	const struct sc_outage outage = { .began_us = a->began_us, .ended_us = a->ended_us };
 
+	l->outage_uptime_us = sc_uptime_us();
 	/* Before a second capture, the first one was listening. */
 	l->has_outage = a->began_us || !c->report.is_second;
 	if (l->has_outage)
@@ -98,9 +127,7 @@ static void carry_out(struct sc_capture *c, const struct sc_watch_action *a)
 		add_outage(c, a);
 		break;
 	case SC_WATCH_EXTEND:
-		if (c->listening.has_outage)
-			mark_outage(c, SC_MARK_EXTENSION,
-				    (struct sc_outage){ .ended_us = a->ended_us }, "");
+		extend_outage(c, a->ended_us);
 		break;
 	case SC_WATCH_COMPLETE:
 		sc_feed_mark(c, sc_mark_heard(&c->marks, a->ended_us));
@@ -117,12 +144,13 @@ bool sc_feed_tell(struct sc_feed_connection *from, struct sc_watch_event event)
 {
 	struct sc_capture *c = from->capture;
 	struct sc_watch_action action;
-	bool has_acted = false;
+	bool has_acted;
 
 	event.side = sc_feed_is_active(from) ? SC_SIDE_ACTIVE : SC_SIDE_STANDBY;
 	event.mono_us = sc_mono_us();
 	event.wall_us = sc_wall_us();
 	event.is_blocked = sc_client_paused(c->active->client);
+	has_acted = follow_clock(c, event.wall_us);
 	sc_watch_step(c->watch, &event);
 	if (c->listening.is_acting) /* as when a held message reaches --count */
 		return false;
@@ -236,6 +264,7 @@ void sc_feed_listening_ended(struct sc_capture *c, const struct sc_client_ended 
 
 	if (!c->o->standby)
 		sc_timer_stop(l->timer);
+	(void)follow_clock(c, sc_wall_us()); /* while it still counts as connected */
 	/* An empty poll ends no outage, so a later one can confirm all of it, even in another run. */
 	reach(c, ended->outcome, sc_bridge_is_undecided(&c->resume.bridge));
 	l->outcome = SC_OUTCOME_FAILED;

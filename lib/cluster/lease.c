@@ -13,10 +13,7 @@
 
 int64_t sc_lease_clock_ms(void)
 {
-	struct timespec now;
-
-	clock_gettime(CLOCK_BOOTTIME, &now);
-	return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
+	return sc_uptime_us() / 1000;
 }
 
 int sc_lease_open_store(const char *url, int64_t ttl_ms, struct sc_store **ret_store,

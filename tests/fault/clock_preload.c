@@ -1,8 +1,8 @@
 /*
  * clock_preload.c: an LD_PRELOAD shim that lets a test set a program's clocks.
  *
- * SC_CLOCK_FILE names a file of two or three native 64-bit integers, in microseconds:
- * CLOCK_REALTIME, CLOCK_MONOTONIC, and the uptime that sysinfo(2) reports. Zero, or no third
+ * SC_CLOCK_FILE names a file of two to four native 64-bit integers, in microseconds: CLOCK_REALTIME,
+ * CLOCK_MONOTONIC, the uptime that sysinfo(2) reports, and CLOCK_BOOTTIME. Zero, or a missing
  * integer, selects the real value. Kernel timers still run in real time, so a program notices a
  * change when its next timer would have been due.
  */
@@ -17,7 +17,7 @@
 #include <time.h>
 #include <unistd.h>
 
-enum { UPTIME = 2, CLOCKS };
+enum { UPTIME = 2, BOOTTIME, CLOCKS };
 
 static const volatile int64_t *clocks_us;
 
@@ -42,6 +42,8 @@ int clock_gettime(clockid_t clock_id, struct timespec *tp)
 	bool ours = clocks_us && (clock_id == CLOCK_REALTIME || clock_id == CLOCK_MONOTONIC);
 	int64_t us = ours ? clocks_us[clock_id] : 0;
 
+	if (clocks_us && clock_id == CLOCK_BOOTTIME)
+		us = clocks_us[BOOTTIME];
 	if (!us)
 		return (int)syscall(SYS_clock_gettime, clock_id, tp);
 	tp->tv_sec = us / 1000000;
