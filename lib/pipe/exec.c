@@ -255,28 +255,40 @@ static const char *name_run(const struct sc_exec *e, char text[static NAME_SIZE]
 	return text;
 }
 
+/* A cursor never moves back, so after a rewind it can be beyond the rows that have failed. */
+static const char *describe_retry(const struct sc_exec *e, char text[static NAME_SIZE])
+{
+	const bool is_one = e->run_first == e->run_last;
+	uint64_t at = 0;
+
+	if (!e->o.cursor)
+		return is_one ? "; with --cursor, the next start would retry it"
+			      : "; with --cursor, the next start would retry them";
+	if (!sc_cursor_value(e->o.cursor, &at) || at < e->run_first)
+		return is_one ? " and is retried at the next start"
+			      : " and are retried at the next start";
+	snprintf(text, NAME_SIZE,
+		 "; the cursor is already at %" PRIu64 ", so continue with --from %" PRIu64, at,
+		 e->run_first);
+	return text;
+}
+
 static void name_unfinished(const struct sc_exec *e, struct sc_err *err)
 {
-	char rows[NAME_SIZE];
+	char text[NAME_SIZE];
 
 	if (e->run_last) {
-		const bool is_one = e->run_first == e->run_last;
-		const char *retried = is_one ? " and is retried at the next start"
-					     : " and are retried at the next start";
-		const char *advice = is_one ? "; with --cursor, the next start would retry it"
-					    : "; with --cursor, the next start would retry them";
-
 		sc_err_field_u64(err, "first_offset", e->run_first);
 		sc_err_field_u64(err, "offset", e->run_last);
 		sc_err_next(err, "%s not finished%s",
 			    SC_NUMBERED_ARE("offset", e->run_first, e->run_last),
-			    e->o.cursor ? retried : advice);
+			    describe_retry(e, text));
 	} else if (e->items[0].is_outage) {
 		sc_err_next(err,
 			    "an outage is not finished, and is never set aside; the command gets "
 			    "it in SC_OUTAGE, with no input, and must succeed");
 	} else {
-		sc_err_next(err, "%s is not finished", name_run(e, rows));
+		sc_err_next(err, "%s is not finished", name_run(e, text));
 	}
 }
 
