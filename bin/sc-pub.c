@@ -126,7 +126,7 @@ static const struct sc_opt options[] = {
 	SC_OPT_GROUP("Connection"),
 	SC_PROTOCOL_OPTION(INTO(protocol)),
 	SC_NET_OPTIONS(struct opts, net),
-	SC_OPT_SHORT_HELP("producer numbered at-least-once token-file quiet"),
+	SC_OPT_SHORT_HELP("producer last at-least-once token-file quiet"),
 	{ .name = NULL },
 };
 
@@ -326,12 +326,12 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 
 static const struct sc_example examples[] = {
 	{ "Publish a file of rows", "sc-pub ws://127.0.0.1:8765/trades <rows.ndjson" },
-	{ "Publish a file exactly once; after a crash, run the same command again",
-	  "sc-pub --producer load-7 --numbered ws://127.0.0.1:8765/trades <rows.ndjson" },
 	{ "Copy a stream to another server exactly once, unless it is recreated",
 	  "sc-sub --after \"$(sc-pub --last -P copy ws://b:8765/trades)\" ws://a:8765/trades | "
 	  "sc-pub -q -P "
 	  "copy ws://b:8765/trades" },
+	{ "Publish a file exactly once; after a crash, run the same command again",
+	  "sc-pub --producer load-7 --numbered ws://127.0.0.1:8765/trades <rows.ndjson" },
 	{ "Publish exactly once to a Durable Streams server, creating the stream",
 	  "sc-pub --create application/json -P load-7 --numbered --state load-7.state "
 	  "http://127.0.0.1:4437/v1/stream/trades <rows.ndjson" },
