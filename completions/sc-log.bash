@@ -101,10 +101,11 @@ _sc_log() {
 		esac
 		;;
 	check)
-		options='--max-age --max-unarchived --channel --expect --levels -q --quiet -v --verbose --json --options-file -h --help --version'
+		options='--max-age --max-missed --max-unarchived --channel --expect --levels -q --quiet -v --verbose --json --options-file -h --help --version'
 		paths=1
 		case $prev in
 		--max-age) kind=words words='none' ;;
+		--max-missed) kind=words words='none' ;;
 		--max-unarchived) kind=words words='none' ;;
 		--channel) kind=none ;;
 		--expect) kind=files ;;

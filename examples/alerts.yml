@@ -8,6 +8,9 @@
 # No rule notices one silent channel, because only `sc-log check --expect` has the list of channels.
 # Run that check with sc-check@.timer; see sc-guide(7), "Check a service's channels".
 #
+# Nor does a rule notice a feed that keeps failing and returning, because the server does not know the
+# limit of `sc-log check --max-missed`. The same timer runs that check.
+#
 # The rules on sc_capture_* and sc_seal_* are for hosts without a server: point --metrics-file of those
 # programs into the directory of node_exporter's textfile collector, and alert on `up == 0` for that job.
 groups:

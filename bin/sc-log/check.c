@@ -42,6 +42,13 @@ const struct sc_opt check_options[] = {
 	  .standard = "none",
 	  .special = "none",
 	  .help = "fail if no row was appended for this long" },
+	{ .name = "max-missed",
+	  .kind = SC_OPT_DURATION,
+	  .arg = "DUR",
+	  .into = offsetof(struct check_opts, max_missed_ms),
+	  .standard = "none",
+	  .special = "none",
+	  .help = "fail if the capture has missed more than this much of the last hour" },
 	{ .name = "max-unarchived",
 	  .kind = SC_OPT_DURATION,
 	  .arg = "DUR",
@@ -134,7 +141,11 @@ struct result {
 
 static void measure(const struct check_opts *o, const char *path, struct result *r)
 {
-	struct sc_health_options limits = { o->max_age_ms, o->max_unarchived_ms, .look = true,
+	struct sc_health_options limits = { .max_age_ms = o->max_age_ms,
+					    .max_unarchived_ms = o->max_unarchived_ms,
+					    .has_max_missed = o->max_missed_ms >= 0,
+					    .max_missed_ms = o->max_missed_ms,
+					    .look = true,
 					    .without_levels = !o->levels,
 					    .may_give_up = o->levels };
 	struct sc_health *h = &r->verdict.health;
@@ -206,6 +217,11 @@ static bool is_about_figures(enum sc_problem problem)
 	       problem == SC_PROBLEM_LOST || problem == SC_PROBLEM_ARCHIVE;
 }
 
+static bool tests_missed(const struct check_opts *o, const struct sc_health *h)
+{
+	return o->max_missed_ms >= 0 && !h->retired;
+}
+
 static void describe(const struct check_opts *o, const struct sc_health *h,
 		     const struct sc_losses *losses, struct sc_bytes *out)
 {
@@ -224,6 +240,8 @@ static void describe(const struct check_opts *o, const struct sc_health *h,
 		sc_bytes_putf(out, " (limit %s)", SC_DURATION(o->max_age_ms));
 	if (h->has_empty_polls)
 		sc_bytes_puts(out, "; " EMPTY_POLLS);
+	if (tests_missed(o, h) && !h->knows_missed)
+		sc_bytes_puts(out, "; the outages of the last hour are unknown");
 	if (h->archive.has_archive || h->problems[SC_PROBLEM_ARCHIVE] || o->max_unarchived_ms >= 0)
 		describe_archive(o, h, losses, out);
 }
@@ -247,11 +265,12 @@ static void print_status(FILE *out, int status, const char *path, const char *me
 	print_inline(out, message, '|');
 }
 
-static void print_performance(const char *label, int64_t ms, int64_t limit_ms)
+/* The limit is given as the threshold of the STATUS that exceeding it alone causes. */
+static void print_performance(const char *label, int64_t ms, int64_t limit_ms, int status)
 {
 	printf(" %s=%.3fs", label, (double)ms / 1000);
 	if (limit_ms >= 0)
-		printf(";;%.3f", (double)limit_ms / 1000);
+		printf("%s%.3f", status == CHECK_WARNING ? ";" : ";;", (double)limit_ms / 1000);
 }
 
 static void print_line(const struct check_opts *o, const char *path, int status,
@@ -262,16 +281,22 @@ static void print_line(const struct check_opts *o, const char *path, int status,
 	print_status(stdout, status, path, message);
 	if (status != CHECK_UNKNOWN) {
 		fputs(" |", stdout);
-		print_performance("age", h->age_ms, h->retired ? -1 : o->max_age_ms);
+		print_performance("age", h->age_ms, h->retired ? -1 : o->max_age_ms,
+				  CHECK_CRITICAL);
 		if (h->archive.has_archive || o->max_unarchived_ms >= 0)
-			print_performance("unarchived", h->unarchived_ms, o->max_unarchived_ms);
+			print_performance("unarchived", h->unarchived_ms, o->max_unarchived_ms,
+					  CHECK_CRITICAL);
+		if (h->knows_missed)
+			print_performance("missed", h->missed_ms, o->max_missed_ms,
+					  o->levels ? CHECK_WARNING : CHECK_CRITICAL);
 		if (r->channels.were_tested)
 			printf(" silent_channels=%zu;;0", r->channels.silent);
 	}
 	putchar('\n');
 }
 
-static void print_json(const char *path, const char *message, const struct result *r)
+static void print_json(const struct check_opts *o, const char *path, const char *message,
+		       const struct result *r)
 {
 	const struct verdict *v = &r->verdict;
 	const struct sc_health *h = &v->health;
@@ -289,6 +314,8 @@ static void print_json(const char *path, const char *message, const struct resul
 		sc_jsonw_bool(&w, "has_archive", h->archive.has_archive);
 		sc_jsonw_u64(&w, "unarchived_rows", h->archive.unarchived_rows);
 		sc_jsonw_i64(&w, "unarchived_ms", h->unarchived_ms);
+		if (o->max_missed_ms >= 0)
+			sc_jsonw_i64_or_null(&w, "missed_ms", h->knows_missed, h->missed_ms);
 		sc_jsonw_array(&w, "failed");
 		for (int i = 0; i < SC_PROBLEM_COUNT; i++)
 			if (h->problems[i])
@@ -318,7 +345,7 @@ static void print_result(const struct check_opts *o, const char *path, const str
 	if (r->reminder.code)
 		sc_bytes_putf(&text, "; %s, %s", r->reminder.reason, sc_err_advice(&r->reminder));
 	if (o->common.json) {
-		print_json(path, message, r);
+		print_json(o, path, message, r);
 	} else if (details) {
 		print_status(details, verdict_status(v), path, message);
 		putc('\n', details);
@@ -335,7 +362,7 @@ static void show_status(int status, const char *path)
 	putchar('\n');
 }
 
-static void show_figures(const struct result *r)
+static void show_figures(const struct check_opts *o, const struct result *r)
 {
 	const struct sc_health *h = &r->verdict.health;
 	char backup[DISPLAY_SIZE];
@@ -347,6 +374,11 @@ static void show_figures(const struct result *r)
 		display_field("last row", "none since its creation %s ago", SC_DURATION(h->age_ms));
 	if (h->has_empty_polls)
 		display_field("capture", EMPTY_POLLS);
+	if (h->knows_missed)
+		display_field("missed", "%s in the last hour",
+			      h->missed_ms ? SC_DURATION(h->missed_ms) : "nothing");
+	else if (tests_missed(o, h))
+		display_field("missed", "unknown");
 	if (r->channels.were_tested)
 		display_field("channels", "%zu of %zu silent", r->channels.silent,
 			      r->channels.count);
@@ -370,7 +402,8 @@ static void show_reminder(FILE *out, const struct result *r)
 	putc('\n', out);
 }
 
-static void show_result(const char *path, const struct result *r, struct overview *table)
+static void show_result(const struct check_opts *o, const char *path, const struct result *r,
+			struct overview *table)
 {
 	if (table) {
 		overview_add_log(table, path, r->log, &r->verdict);
@@ -380,7 +413,7 @@ static void show_result(const char *path, const struct result *r, struct overvie
 	show_status(verdict_status(&r->verdict), path);
 	display_field("log", "%s", path);
 	if (!r->verdict.failed)
-		show_figures(r);
+		show_figures(o, r);
 	verdict_print(&r->verdict);
 	show_reminder(stdout, r);
 }
@@ -396,7 +429,7 @@ static int check_log(const struct check_opts *o, const char *path, FILE *details
 	status = verdict_status(&r.verdict);
 	if (status != CHECK_OK || !o->common.quiet) {
 		if (display_is_terminal())
-			show_result(path, &r, table);
+			show_result(o, path, &r, table);
 		else
 			print_result(o, path, &r, details);
 	}
@@ -487,6 +520,11 @@ int run_check(const void *given, char *const *operands, struct sc_err *err)
 	struct sc_log_list list;
 	int status;
 
+	if (o->max_missed_ms >= SC_HEALTH_RECENT_MS)
+		return sc_opt_clash(
+			err, "cannot use --max-missed",
+			"it applies to the last hour, so this limit could never be exceeded",
+			"give a shorter one, such as 10m");
 	display_init(o->common.json);
 	sc_log_list(operands[0], SC_LOG_INCOMPLETE, &list, err); /* check_log reports a failure */
 	if (check_channel_options(o, list.count > 0, err) < 0)

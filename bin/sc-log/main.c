@@ -69,7 +69,7 @@ static const struct sc_example examples[] = {
 	{ "List the logs in a directory", "sc-log info data" },
 	{ "Count a log's rows", "sc-log info --json data/trades | jq .rows" },
 	{ "Check the feed and the archive",
-	  "sc-log check data/trades --max-age 1m --max-unarchived 10m" },
+	  "sc-log check data/trades --max-age 1m --max-missed 10m --max-unarchived 10m" },
 	{ "In cron: print only problems", "sc-log check -q data/trades --max-age 5m" },
 	{ "Verify every row", "sc-log verify data/trades" },
 	{ "Delete the rows below an offset", "sc-log trim data/trades --before 1000" },

@@ -119,7 +119,7 @@ int operands_open(const struct read_opts *o, char *const *operands, const struct
 extern const struct sc_opt check_options[];
 struct check_opts {
 	struct sc_common common;
-	int64_t max_age_ms, max_unarchived_ms;
+	int64_t max_age_ms, max_missed_ms, max_unarchived_ms;
 	const char *channel, *expect;
 	bool levels;
 };

@@ -3,6 +3,7 @@
 #include <sys/param.h>
 
 #include "base/jsonw.h"
+#include "health/coverage.h"
 #include "health/exam_internal.h"
 #include "log/report/jobs.h"
 #include "log/report/outages.h"
@@ -13,6 +14,7 @@
 #define RESTART_MS 600000
 #define RESTARTS_MAX 3
 #define STANDBY_MS 600000 /* that an active feed may be without a ready standby connection */
+#define MISSING_MS 600000 /* if outages cover most of this, their cause is not over */
 #define RESTART_OR_ACCEPT \
 	"start sc-capture again, or if the recording is over, run: " SC_CMD "rm %s/" SC_STATUS_DIR \
 	"/" SC_STATUS_CAPTURE SC_CMD_END
@@ -221,6 +223,28 @@ static void examine_gaps(struct sc_exam *e)
 			"correct its program");
 }
 
+/* A period whose replay is unconfirmed does not count, because it is only a guess that it was missed. */
+static void examine_missed(struct sc_exam *e)
+{
+	struct sc_share shares[] = { { .window_us = SC_HEALTH_RECENT_MS * INT64_C(1000) },
+				     { .window_us = MISSING_MS * INT64_C(1000) } };
+	const struct sc_share *hour = &shares[0], *latest = &shares[1];
+	struct sc_health *h = e->h;
+	bool continues;
+
+	sc_coverage_measure(e->log, h, shares, SC_COUNT(shares));
+	h->knows_missed = hour->known_us > 0;
+	h->missed_ms = (hour->outage_us + 999) / 1000;
+	if (h->missed_ms <= e->o->max_missed_ms)
+		return;
+	continues = latest->outage_us > latest->window_us / 2;
+	sc_exam_add(e, continues ? SC_FOUND_MISSING : SC_FOUND_MISSED,
+		    "outages cover %s of the last hour (limit %s)%s; for their times and reasons, "
+		    "run: " SC_CMD "sc-log info %s" SC_CMD_END,
+		    SC_DURATION(h->missed_ms), SC_DURATION(e->o->max_missed_ms),
+		    continues ? ", and most of the last ten minutes" : "", SC_WORD(e->path));
+}
+
 void sc_exam_capture(struct sc_exam *e)
 {
 	/* First, because a capture notes its end before it lets go. */
@@ -230,6 +254,8 @@ void sc_exam_capture(struct sc_exam *e)
 	if (!e->h->retired)
 		examine_process(e, runs);
 	examine_gaps(e);
+	if (e->o->has_max_missed && !e->h->retired)
+		examine_missed(e); /* last, because it needs to know whether the capture works */
 }
 
 void sc_health_put_standby(const struct sc_health *health, struct sc_jsonw *w)

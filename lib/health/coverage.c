@@ -68,10 +68,9 @@ static void measure(struct sc_share *share, struct sc_span outages, struct perio
 	share->unconfirmed_us = unproven.length_us - missed.length_us;
 }
 
-struct sc_coverage sc_coverage_read(struct sc_log *log, const struct sc_health *health)
+void sc_coverage_measure(struct sc_log *log, const struct sc_health *health,
+			 struct sc_share *shares, size_t count)
 {
-	struct sc_coverage coverage = { .day.window_us = SC_TIMELINE_DAY_US,
-					.month.window_us = SC_TIMELINE_MONTH_US };
 	struct sc_bytes text = SC_OUTAGES_TEXT;
 	struct sc_err ignored;
 
@@ -80,11 +79,19 @@ struct sc_coverage sc_coverage_read(struct sc_log *log, const struct sc_health *
 		const int64_t now_us = sc_wall_us();
 		const struct period known = find_known(log, health, outages, now_us);
 
-		measure(&coverage.day, outages, known, now_us);
-		measure(&coverage.month, outages, known, now_us);
+		for (size_t i = 0; i < count; i++)
+			measure(&shares[i], outages, known, now_us);
 	}
 	sc_bytes_done(&text);
-	return coverage;
+}
+
+struct sc_coverage sc_coverage_read(struct sc_log *log, const struct sc_health *health)
+{
+	struct sc_share shares[] = { { .window_us = SC_TIMELINE_DAY_US },
+				     { .window_us = SC_TIMELINE_MONTH_US } };
+
+	sc_coverage_measure(log, health, shares, SC_COUNT(shares));
+	return (struct sc_coverage){ .day = shares[0], .month = shares[1] };
 }
 
 const char *sc_coverage_percent(const struct sc_share *share, char ret_text[SC_PERCENT_SIZE])

@@ -14,9 +14,9 @@
 
 struct sc_share {
 	int64_t window_us;
-	int64_t known_us;   /* the part of it for which outages were recorded; 0: there is no share */
-	int64_t outage_us;  /* of that part; overlapping outages count once */
-	int64_t resumed_us; /* of the rest */
+	int64_t known_us; /* the part of it for which outages were recorded; 0: there is no share */
+	int64_t outage_us;      /* of that part; overlapping outages count once */
+	int64_t resumed_us;     /* of the rest */
 	int64_t unconfirmed_us; /* of `resumed_us` */
 };
 
@@ -26,6 +26,9 @@ struct sc_coverage {
 
 /* HEALTH is a reading of LOG, with or without `look`. */
 struct sc_coverage sc_coverage_read(struct sc_log *log, const struct sc_health *health);
+/* The same for other windows. Each of SHARES has only its `window_us` set. */
+void sc_coverage_measure(struct sc_log *log, const struct sc_health *health,
+			 struct sc_share *shares, size_t count);
 
 /* A JSON number: "100", or rounded down as in "99.999". SHARE must have a known part. */
 #define SC_PERCENT_SIZE 24

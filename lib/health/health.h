@@ -32,7 +32,8 @@
 	X(GAP, "gap") \
 	X(SET_ASIDE, "set-aside") \
 	X(CONSUMER, "consumer") \
-	X(CHANNEL, "channel") /* added by sc-log check itself, which reads the rows */
+	X(CHANNEL, "channel") /* added by sc-log check itself, which reads the rows */ \
+	X(MISSED, "max-missed")
 
 enum sc_problem {
 #define X(name, word) SC_PROBLEM_##name,
@@ -61,6 +62,8 @@ struct sc_health_options {
 	/* Stop waiting for an archive that hangs. Only for the main thread of a short-lived program. */
 	bool may_give_up;
 	enum sc_health_wording wording;
+	bool has_max_missed; /* a flag, so that a caller who omits the limit has none */
+	int64_t max_missed_ms;
 };
 
 struct sc_health {
@@ -72,10 +75,12 @@ struct sc_health {
 	bool retired, clock_jumped;
 	bool archive_hangs; /* so it is described only as the log records it */
 	int64_t age_ms, unarchived_ms;
+	bool knows_missed; /* only with a limit, and if the log is not retired and its outages are known */
+	int64_t missed_ms;                    /* of the last hour */
 	uint64_t disk_bytes, disk_free_bytes; /* both 0 if unknown */
 	char *problems[SC_PROBLEM_COUNT];     /* each with its remedy; NULL: absent */
 	enum sc_health_level levels[SC_PROBLEM_COUNT];
-	bool needs_levels[SC_PROBLEM_COUNT]; /* a check without levels omits it */
+	bool needs_levels[SC_PROBLEM_COUNT];           /* a check without levels omits it */
 	struct sc_commands commands[SC_PROBLEM_COUNT]; /* within each problem */
 };
 

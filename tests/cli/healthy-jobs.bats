@@ -4,6 +4,7 @@
 # shellcheck disable=SC2016,SC2154 # the jobs expand their own variables, and common.bash sets url
 
 load ../lib/common
+load ../interop/clock
 
 setup() {
 	sc_setup
@@ -234,4 +235,54 @@ poll() { # RESPONSE
 	serve server t
 	healthy '' sc-sub -q "$url/t" --until-end
 	healthy '[3,10]' sc-log tail t
+}
+
+within_limits() { healthy '' sc-log check -q --levels t --max-age 1m --max-missed 10m; }
+
+# The machine, or only the capture, was down for that long.
+interrupted() { # SECONDS BOOT_ID OPTION...
+	shift_clock "-$1"
+	SC_BOOT_ID=$2 "${with_clock[@]}" sc-capture -q --log t --count 3 "${@:3}"
+	start capture sc-capture -q --log t "${@:3}"
+	wait_for sc-log read t --from 4 --count 1 --follow
+	wait_for recorded '.known_ms > 0'
+}
+
+recorded() { sc-log info t --json | jq -en "input | all(.outages[]; .kind != \"open\") and (.recorded.last_day | $1)"; }
+
+@test "--max-missed after a reboot" {
+	interrupted 240 00000000-0000-4000-8000-000000000001 --source-cmd 'seq 3; exec sleep 999'
+	recorded '.outage_ms >= 240000'
+	within_limits
+}
+
+@test "--max-missed after an upgrade" {
+	interrupted 30 "$(</proc/sys/kernel/random/boot_id)" --source-cmd 'seq 3; exec sleep 999'
+	recorded '.outage_ms >= 30000'
+	within_limits
+}
+
+@test "--max-missed after half an hour that --resume has asked for" {
+	port=$(free_port)
+	start feed python3 "$SC_ROOT/examples/feed.py" "$port"
+	wait_for has feed.out ws:
+	interrupted 1800 "$(</proc/sys/kernel/random/boot_id)" "ws://127.0.0.1:$port/" --map '.data | select(.id)' \
+		--send '{"event":"bts:subscribe","after":{cursor}}' --resume .microtimestamp --resume-start 0
+	recorded '.unconfirmed_ms >= 1800000'
+	within_limits
+}
+
+@test "--max-missed with a feed that reconnects every three minutes" {
+	# Rows are two simulated seconds apart. Only those near a reconnect affect its outage, so most others are omitted.
+	cat >feed <<-'END'
+		for seconds in 2 2 56 56 56 4 2 2; do
+			printf "%$((seconds / 2))s" '' >>ticks
+			row=$(wc -c <ticks)
+			echo "$row"
+			until [ "$(sc-log tail -n 1 -p t)" = "$row" ]; do sleep 0.01; done
+		done
+	END
+	healthy '' python3 -B "$SC_TESTS/cli/hurry.py" 3600 sc-capture -q --log t --retry-wait 10ms --count 160 --source-cmd 'sh feed'
+	[[ $(sc-catchup t --outages | grep -c '"kind":"disconnect"') -ge 19 ]]
+	within_limits
 }
