@@ -41,6 +41,18 @@ requested() { sed -n 's|.*"GET /\(.*\) HTTP.*|\1|p' monitor.err | xargs; }
 	[[ -z $(requested) ]]
 }
 
+@test "SC_CHECK_OPTIONS sets limits too, and SC_LOG_OPTIONS overrides it" {
+	export SC_CHECK_OPTIONS='--max-age 1ms # a comment must not hide the other variable'
+	run -2 "$script" -- t
+	SC_LOG_OPTIONS='--max-unarchived 1h' run -2 "$script" -- t
+	[[ $output == *'(limit 1ms)'* ]]
+	SC_CHECK_OPTIONS='--max-aeg 1h' run -64 "$script" -- t
+	[[ -z $(requested) ]]
+	SC_LOG_OPTIONS='--max-age 1h' run -0 "$script" -- t
+	SC_CHECK_OPTIONS='' run -0 "$script" -- t
+	[[ -z $output && $(requested) == 'any ok any ok' ]]
+}
+
 @test "a request for help is no passed check" {
 	for option in -h --help --version; do
 		run -0 "$script" t "$option"

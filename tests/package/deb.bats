@@ -144,6 +144,8 @@ hit_start_limit() { inside journalctl -u "$1" | grep 'Start request repeated too
 	inside sc-seal $log --scrub 0
 
 	follow 'Get an alarm when something fails'
+	follow 'Prove the alarm'
+	inside systemctl is-active sc-capture@trades
 	follow 'Monitor with Prometheus'
 	follow 'Run a script as a service'
 	wait_for test -s root/var/lib/sc-sub/billing.jsonl
