@@ -103,6 +103,34 @@ delete_both_copies() {
 	run -1 grep -F 127.0.0.1:8000 <(inside journalctl --no-pager --output verbose)
 }
 
+@test "HEARTBEAT stops for a feed that keeps failing, freezes after its snapshot, or refuses a login with a normal close" {
+	local logs=(flapping frozen refused) name
+
+	add_log flapping
+	add_log frozen "$(grep -e ^--idle "$SC_ROOT/examples/feeds/mock.options")"
+	add_log refused "--send '{\"op\":\"login\"}'"
+	for name in "${logs[@]}"; do
+		add_check "$name"
+	done
+	is_requested "${logs[@]}"
+
+	fail flapping set_feed flapping flap
+	fail frozen set_feed frozen freeze
+	fail refused set_feed refused refuse
+	wait_for -t 300 has_disconnects flapping 2
+	wait_for -t 300 has_disconnects frozen 2
+	is_requested "${logs[@]}" # each reconnect brings a row, so no other limit notices
+	for name in "${logs[@]}"; do
+		backdate "$name"
+	done
+
+	for name in "${logs[@]}"; do
+		stops "$name" '^CRITICAL.*outages cover'
+		follow_advice "$name" 'sc-log info [^;]*'
+		has block.out disconnect
+	done
+}
+
 @test "HEARTBEAT stops for a wrong S3 key and a stopped server, and resumes after the repair" {
 	add_log key
 	add_log server
@@ -171,43 +199,55 @@ records_again() {
 	is_requested "$@"
 }
 
-@test "HEARTBEAT outlasts a missed message, a ban, an upgrade and a reboot, with the unchanged timer" {
-	local name attempts
+@test "HEARTBEAT outlasts a missed message, a ban, regular reconnects, a replay, an upgrade and a reboot, with the unchanged timer" {
+	local logs=(gap ban cycle resume) name attempts
 
 	add_log gap '--sequence .n'
 	add_log ban
-	for name in gap ban; do
-		sed "s/trades/$name/" root/etc/sc/check-trades >root/etc/sc/check-$name
-		inside systemctl enable --now --quiet sc-check@$name.timer
-		inside systemctl start sc-check@$name
+	add_log cycle
+	fail cycle set_feed cycle cycle
+	add_log resume "--url 'ws://127.0.0.1:9110/resume?after={cursor}'" "--map 'select(.n)' --resume .n --resume-start 0"
+	for name in "${logs[@]}"; do
+		sed "s/trades/$name/" root/etc/sc/check-trades >"root/etc/sc/check-$name"
+		inside systemctl enable --now --quiet "sc-check@$name.timer"
+		inside systemctl start "sc-check@$name"
 	done
 
 	attempts=$(connections ban)
 	fail gap set_feed gap skip
 	set_feed ban ban
+	fail resume set_feed resume ban
 	wait_for lines feed/ban.connections $((attempts + 2))
 	inside journalctl --unit sc-capture@ban | grep 429
 	records_again gap ban
 	wait_for has_logged gap '^WARNING.*missed' 1
 
+	# Pretend that both feeds have done this for an hour: one every three minutes, and the other most of the time.
+	wait_for -t 300 has_disconnects cycle 1
+	outages repeat cycle "${failed_at[cycle]}" 3600 180
+	outages repeat resume "${failed_at[resume]}" 3000 8
+	inside sc-log info /var/lib/sc/resume --json | jq -e '.recorded.last_day.resumed_ms > 600000'
+
+	logs+=(trades)
 	offer_upgrade
 	follow Upgrade
-	records_again trades gap ban
+	records_again "${logs[@]}"
 
 	stop_mocks
 	shut_down
 	boot
 	start_mocks
-	records_again trades gap ban
+	records_again "${logs[@]}"
 
-	for name in trades gap ban; do
-		printf '%4d s  %s\n' "$(longest_pause $name)" "$name: the longest time between two requests" >>"$SC_BUILD/drill.txt"
-		[[ $(longest_pause $name) -le 300 ]]
+	for name in "${logs[@]}"; do
+		printf '%4d s  %s\n' "$(longest_pause "$name")" \
+			"$name: the longest time between two requests; $(missed_s "$name") s missed" >>"$SC_BUILD/drill.txt"
+		[[ $(longest_pause "$name") -le 300 && $(missed_s "$name") -lt 600 ]]
 	done
 
 	# Removing the package stops its timers.
 	inside apt purge sc
-	run ! inside systemctl is-active sc-check@{trades,gap,ban}.timer
+	run ! inside systemctl is-active sc-check@{trades,gap,ban,cycle,resume}.timer
 	[[ -z $(find root/etc/systemd -name 'sc-*') ]]
 }
 

@@ -69,6 +69,24 @@ stops() {
 		"$1: $(check_lines "$name" | grep -E -- "$2" | tail -n 1)" >>"$SC_BUILD/drill.txt"
 }
 
+outages() { python3 -B "$SC_TESTS/lib/outages.py" "$1" "root/var/lib/sc/$2" "${@:3}"; }
+
+# has_disconnects NAME COUNT: that many have ended since the log's failure.
+has_disconnects() {
+	sleep 1
+	[[ $(outages count "$1" "${failed_at[$1]}") -ge $2 ]]
+}
+
+missed_s() { inside sc-log check "/var/lib/sc/$1" --max-missed 10m --json | jq '.missed_ms / 1000 | floor'; }
+
+# backdate NAME: pretend that the log's failure began so much earlier that its outages are close to chapter 7's limit.
+backdate() {
+	local seconds
+
+	seconds=$(outages repeat "$1" "${failed_at[$1]}" 590)
+	failed_at[$1]=$((failed_at[$1] - seconds))
+}
+
 # follow_advice NAME PATTERN: run the command in the check's last line that PATTERN matches.
 follow_advice() { run_block "$(check_lines "$1" | tail -n 1 | grep -oE -- "$2")"; }
 
