@@ -2,7 +2,6 @@
 #include "cluster/lease.h"
 
 #include <stdio.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "base/jsonw.h"

@@ -133,10 +133,11 @@ static int examine_rows(struct sc_exam *e, struct sc_err *err)
 	return rc;
 }
 
-/* The command that seals the log. With ARCHIVES it uses the recorded archive, and then SHIPS too. */
-static const char *seal_command(const struct sc_exam *e, bool archives, bool ships,
+/* The command that seals the log and repeats JOBS, with its recorded archive. */
+static const char *seal_command(const struct sc_exam *e, uint64_t jobs, bool ships,
 				char text[PATH_MAX])
 {
+	const bool archives = jobs & SC_JOBS_WITH_ARCHIVE;
 	struct sc_bytes out = sc_bytes_fixed(text, PATH_MAX - 1);
 	struct sc_archive_record record = { .epoch = 0 };
 	char base[SC_ARCHIVE_URL_SIZE];
@@ -146,6 +147,8 @@ static const char *seal_command(const struct sc_exam *e, bool archives, bool shi
 		sc_archive_record_directory(&record, base);
 		sc_bytes_putf(&out, " --archive %s%s", SC_WORD(base), ships ? " --ship" : "");
 	}
+	if (jobs & SC_JOB_TABLE)
+		sc_bytes_puts(&out, " --table");
 	sc_archive_record_done(&record);
 	text[out.len] = '\0';
 	return text;
@@ -171,7 +174,8 @@ static void examine_backlog(struct sc_exam *e)
 	    h->unarchived_ms > SC_HEALTH_DAILY_MS)
 		sc_exam_add(e, SC_FOUND_ARCHIVE_BEHIND,
 			    "the archive is %s behind, run: " SC_CMD "%s" SC_CMD_END,
-			    SC_DURATION(h->unarchived_ms), seal_command(e, true, false, command));
+			    SC_DURATION(h->unarchived_ms),
+			    seal_command(e, SC_JOB_ARCHIVE, false, command));
 }
 
 static void examine_clock(struct sc_exam *e)
@@ -214,8 +218,10 @@ static void examine_maintenance(struct sc_exam *e)
 {
 	const struct sc_status report = sc_jobs_read(e->path);
 	const uint64_t jobs = report.failing | sc_jobs_misconfigured(&report);
-	const bool archives = (jobs & (SC_JOB_ARCHIVE | SC_JOB_ARCHIVE_TABLE)) &&
-			      !sc_log_is_backup(e->log);
+	/* A server knows only that its sc-seal has died, and not which jobs that had begun. */
+	const uint64_t unfinished = jobs | report.running;
+	const bool is_backup = jobs && sc_log_is_backup(e->log);
+	const uint64_t repeated = is_backup ? unfinished & ~SC_JOBS_WITH_ARCHIVE : unfinished;
 	/* The problem of an archive that has never worked only refers to this error. */
 	const bool explains_archive = e->h->archive.never_worked &&
 				      ((report.failing | report.slipped) & SC_JOB_ARCHIVE);
@@ -230,7 +236,7 @@ static void examine_maintenance(struct sc_exam *e)
 	else if (jobs && !explains_maintenance(e->h))
 		sc_exam_add(e, report.failing ? SC_FOUND_MAINTENANCE : SC_FOUND_MISCONFIGURED,
 			    "%s; this lasts until sc-seal succeeds, run: " SC_CMD "%s" SC_CMD_END,
-			    report.text, seal_command(e, archives, report.ships, command));
+			    report.text, seal_command(e, repeated, report.ships, command));
 	sc_exam_mark_quote(e, SC_FOUND_MAINTENANCE, &report);
 }
 

@@ -47,7 +47,7 @@ requested() { sed -n 's|.*"GET /\(.*\) HTTP.*|\1|p' monitor.err | xargs; }
 	SC_LOG_OPTIONS='--max-unarchived 1h' run -2 "$script" -- t
 	[[ $output == *'(limit 1ms)'* ]]
 	SC_CHECK_OPTIONS='--max-aeg 1h' run -64 "$script" -- t
-	[[ -z $(requested) ]]
+	[[ $output == *max-aeg*SC_CHECK_OPTIONS* && -z $(requested) ]]
 	SC_LOG_OPTIONS='--max-age 1h' run -0 "$script" -- t
 	SC_CHECK_OPTIONS='' run -0 "$script" -- t
 	[[ -z $output && $(requested) == 'any ok any ok' ]]

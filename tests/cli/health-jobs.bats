@@ -67,6 +67,32 @@ shipped_rows() { sc-catchup A/t | wc -l; }
 	[[ $(shipped_rows) == 10 ]]
 }
 
+@test "after a run has failed at its table, the advised command ships and builds it" {
+	sc-seal t -A A --ship --force
+	SC_DUCKDB=/missing run ! sc-seal t -A A --ship --table
+	shift_clock 700
+	SC_DUCKDB=/missing run ! "${with_clock[@]}" sc-seal t -A A --ship --table
+	rows
+	verdict 700 2 2 maintenance
+	follow_advice
+	[[ $(shipped_rows) == 10 && -e t/table.json ]]
+}
+
+@test "after the death of a server's sc-seal, the first advice repeats all its jobs" {
+	mkdir own
+	cp "$SC_BUILD"/bin/sc-{serve,seal} own
+	PATH=$PWD/own:$PATH serve server t --maintain --archive A --ship
+	wait_for test -d A/t/journal
+	# Its next sc-seal must not succeed, and so clear the failure.
+	rm own/sc-seal
+	ln -s "$(type -P false)" own/sc-seal
+	pkill -KILL -P "$pid" -x sc-seal
+	wait_for jq -e '.failing > 0' t/.status/maintenance
+	stop server KILL
+	run -2 sc-log check t --levels --json
+	[[ $output == *'--archive '*' --ship'* ]]
+}
+
 @test "the advice does not add --ship to a job without it, even after an earlier shipment has failed" {
 	local failing=(env LD_PRELOAD="$SC_BUILD/fault/fail.so" SC_FAIL="sync:1+:5:$PWD/A:failed" ASAN_OPTIONS=verify_asan_link_order=0)
 

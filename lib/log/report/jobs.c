@@ -72,7 +72,9 @@ static struct sc_status load(const char *log)
 
 static void store(const char *log, struct sc_status *status)
 {
-	if (!((status->running | status->failing | status->slipped) & SC_JOB_ARCHIVE))
+	const uint64_t unfinished = status->running | status->failing | status->slipped;
+
+	if (!(unfinished & SC_JOBS_WITH_ARCHIVE))
 		status->ships = false;
 	status->started_us = status->failing ? 0 : (uint64_t)sc_wall_us();
 	if (status->running || status->failing || status->slipped)

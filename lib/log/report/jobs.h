@@ -23,6 +23,7 @@ bool sc_jobs_is_overdue(const struct sc_status *status);
 
 /* The jobs of sc-seal. These bits are stored in SC_STATUS_MAINTENANCE. */
 enum { SC_JOB_SEAL = 1, SC_JOB_ARCHIVE = 2, SC_JOB_TABLE = 4, SC_JOB_ARCHIVE_TABLE = 8 };
+#define SC_JOBS_WITH_ARCHIVE (SC_JOB_ARCHIVE | SC_JOB_ARCHIVE_TABLE)
 
 struct sc_jobs_result {
 	unsigned succeeded, failed; /* a job in both has failed */
