@@ -14,6 +14,7 @@ import time
 from datetime import UTC, datetime
 
 HOUR_S = 3600
+CYCLE_MIN_S = 30
 XXH3 = ctypes.CDLL("libxxhash.so.0").XXH3_64bits
 XXH3.restype = ctypes.c_uint64
 
@@ -34,13 +35,14 @@ def add(log, kind, began, ended, *flags):
 
 
 def disconnects(log, since):
-    lines = subprocess.check_output(["sc-catchup", "-q", log, "--outages"]).splitlines()
-    found = {}
-    for outage in (json.loads(line)["sc_outage"] for line in lines if line.startswith(b'{"sc_outage"')):
-        if outage["kind"] == "disconnect":
-            outage |= {key: datetime.fromisoformat(outage[key]).timestamp() for key in ("began", "ended")}
-            found[outage["began"]] = outage  # a revision replaces its outage
-    return [outage for began, outage in sorted(found.items()) if outage["ended"] > since]
+    listed = json.loads(subprocess.check_output(["sc-log", "info", "--json", log]))["outages"]
+    found = [
+        {key: outage[key] for key in ("kind", "next_offset", "reason", "resumed", "confirmed") if key in outage}
+        | {key: datetime.fromisoformat(outage[key]).timestamp() for key in ("began", "ended")}
+        for outage in listed
+        if outage["kind"] == "disconnect"
+    ]
+    return [outage for outage in found if outage["ended"] > since]
 
 
 def count(log, since):
@@ -59,14 +61,16 @@ def repeat(log, since, missed, period=None):
     """Pretend that the disconnects after the Unix time SINCE began earlier, and print by how many seconds.
 
     They are copied back in time, as often as fits into an hour and into a total of MISSED seconds.
-    Without a PERIOD, the last one only marks where the pattern begins again.
+    Without a PERIOD, the pattern is their last complete cycle, which ends where the last one begins.
     """
     real = pattern = disconnects(log, float(since))
     if period is None:
-        pattern, period = real[:-1], real[-1]["began"] - real[0]["began"]
+        end = real[-1]["began"]
+        first = max((i for i, outage in enumerate(real) if end - outage["began"] >= CYCLE_MIN_S), default=0)
+        pattern, period = real[first:-1], end - real[first]["began"]
     period = float(period)
     copies = int(min((float(missed) - covered(real)) / covered(pattern), HOUR_S / period))
-    shifts = [period * n for n in range(copies, 0, -1)]
+    shifts = [pattern[0]["began"] - real[0]["began"] + period * n for n in range(copies, 0, -1)]
     store(log, [o | {"began": o["began"] - shift, "ended": o["ended"] - shift} for shift in shifts for o in pattern])
     print(round(copies * period))
 

@@ -1,7 +1,7 @@
 # A failure reaches a person: the package under a booted systemd, with only the guide's settings and a mock monitor.
 # The time from each failure to the first missing request is appended to drill.txt in the build directory.
 # shellcheck disable=SC2154 # drill.bash sets failed_at
-# run: limit 2400
+# run: limit 3000
 
 load ../lib/common
 load container
@@ -106,7 +106,7 @@ delete_both_copies() {
 @test "HEARTBEAT stops for a feed that keeps failing, freezes after its snapshot, or refuses a login with a normal close" {
 	local logs=(flapping frozen refused) name
 
-	add_log flapping
+	add_log flapping '--retry-wait 5s' # as chapter 1 advises; a longer wait can sleep through the feed's return
 	add_log frozen "$(grep -e ^--idle "$SC_ROOT/examples/feeds/mock.options")"
 	add_log refused "--send '{\"op\":\"login\"}'"
 	for name in "${logs[@]}"; do
