@@ -81,7 +81,8 @@ enum sc_code {
 	X(ARCHIVE_OTHER, "archive_other") \
 	X(OFFLINE, "offline") /* the object is in an offline storage class */ \
 	X(DAMAGED, "damaged") /* a file with the rows from `first` to `last` is corrupt */ \
-	X(OUTDATED_LIMITS, "outdated_limits")
+	X(OUTDATED_LIMITS, "outdated_limits") \
+	X(NO_OPTION, NULL) /* the command has no such option */
 
 enum sc_cause {
 #define X(name, word) SC_CAUSE_##name,

@@ -467,11 +467,6 @@ int sc_opt_defaults(const struct sc_opt *table, void *into, struct sc_err *err)
 	return 0;
 }
 
-bool sc_opt_is_unknown(const struct sc_err *err)
-{
-	return sc_span_starts(sc_span_str(err->reason), SC_SPAN(SC_OPT_UNKNOWN));
-}
-
 int sc_opt_clash(struct sc_err *err, const char *tried, const char *reason, const char *next)
 {
 	sc_err_set(err, SC_E_USAGE, tried, "%s", reason);
@@ -517,6 +512,7 @@ static int refuse_name(const struct source *s, const char *word, const char *nam
 
 	sc_err_set(s->err, SC_E_USAGE, "cannot start", SC_OPT_UNKNOWN "%.*s",
 		   (int)MIN(len + 2, 200), word);
+	sc_err_cause(s->err, SC_CAUSE_NO_OPTION);
 	snprintf(copy, sizeof(copy), "%.*s", (int)MIN(len, sizeof(copy) - 1), name);
 	for (const struct sc_opt *o = s->table; o->name && count < 256; o++)
 		if (o->kind != SC_OPT_TITLE && !o->hidden)
@@ -539,6 +535,7 @@ static int refuse_letter(const struct source *s, const char *word, char letter)
 	const struct sc_opt *o = find_name(s->table, word + 1, strcspn(word + 1, "="));
 
 	sc_err_set(s->err, SC_E_USAGE, "cannot start", SC_OPT_UNKNOWN "-%c", letter);
+	sc_err_cause(s->err, SC_CAUSE_NO_OPTION);
 	if (o)
 		sc_err_next(s->err, "long options take two dashes: --%s", o->name);
 	return located(s);

@@ -13,7 +13,6 @@
 #include "cli/opt.h"
 
 #define SC_OPT_UNKNOWN "there is no option " /* an error's reason, before the option */
-bool sc_opt_is_unknown(const struct sc_err *err); /* whether ERR has that reason */
 
 /* Refuse a URL as VALUE if its PLACEHOLDER in the help text names only local paths, as FILE
  * and LOG do. WHAT names the argument in the error. */

@@ -514,7 +514,8 @@ static int prepare(struct frame *f, int argc, char **argv, bool *ret_run, struct
 		rc = fill(f, err);
 	if (rc < 0) {
 		if (err->code == SC_E_USAGE && !err->next[0])
-			with_help(f, sc_opt_is_unknown(err) ? "-h" : "--help", err);
+			with_help(f, sc_err_has_cause(err, SC_CAUSE_NO_OPTION) ? "-h" : "--help",
+				  err);
 		return rc;
 	}
 	if (answer(f))

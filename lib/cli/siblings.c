@@ -69,7 +69,7 @@ void sc_siblings_advise(const char *program, const char *verb, struct sc_err *er
 	struct sc_bytes advice = sc_bytes_fixed(text, sizeof(text));
 	unsigned owners;
 
-	if (!self || !sc_opt_is_unknown(err))
+	if (!self || !sc_err_has_cause(err, SC_CAUSE_NO_OPTION))
 		return;
 	if (self == SUB && asks_to_follow(option, err->next[0] != '\0'))
 		sc_err_next(err, "sc-sub follows by default");
