@@ -47,8 +47,7 @@ int sc_archive_read_stored(struct sc_archive *archive, struct sc_archive_stored 
 
 bool sc_archive_may_be_misnamed(int rc, const struct sc_err *err)
 {
-	return rc == SC_E_NOLOG && !sc_err_has_cause(err, SC_CAUSE_NO_BUCKET) &&
-	       !sc_store_is_endpoint_error(err);
+	return rc == SC_E_NOLOG && !sc_err_has_cause(err, SC_CAUSE_NO_BUCKET);
 }
 
 int sc_archive_read_id(struct sc_archive *archive, struct sc_err *err)
@@ -56,8 +55,8 @@ int sc_archive_read_id(struct sc_archive *archive, struct sc_err *err)
 	struct sc_archive_stored s;
 	int rc = sc_archive_read_stored(archive, &s, err);
 
-	if (rc == SC_E_NOLOG && err && sc_store_is_misaddressed(archive->store))
-		sc_err_next(err, SC_STORE_ENDPOINT_ADVICE);
+	if (rc == SC_E_NOLOG && err && sc_store_check_endpoint(archive->store, err) < 0)
+		rc = err->code;
 	if (sc_archive_may_be_misnamed(rc, err))
 		sc_err_next(err,
 			    "specify the --archive of sc-seal, with the log's name at its end");

@@ -40,7 +40,8 @@
 	X(REFUSED, 79, "offset_refused", "the offset was refused; the reason and the numbers are given") \
 	X(TIMEOUT, 80, "timed_out", "timed out") \
 	X(NOBODY, 81, "nobody", "nobody is there to answer") \
-	X(STALE, 75, "stale", "what it was checked against was changed meanwhile; try again")
+	X(STALE, 75, "stale", "what it was checked against was changed meanwhile; try again") \
+	X(ENDPOINT, 66, "not_found", "an S3 endpoint includes the bucket's name")
 
 /* Codes are -1, -2, ... in the order above; 0 is success. */
 enum sc_code_ordinal {

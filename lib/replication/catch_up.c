@@ -154,7 +154,7 @@ static int fill_gap(struct sc_site *site, struct sc_applier *a, const struct sc_
 	if (rc == SC_E_NOLOG && sc_store_is_directory(url))
 		return refuse_gap(a, state->offset, base, "its archive is not on this machine",
 				  err);
-	if (rc == SC_E_NOLOG && !sc_store_is_endpoint_error(err))
+	if (rc == SC_E_NOLOG)
 		return sc_err_next(err,
 				   "put the archive back; if it is lost, move the directory away "
 				   "to get a new replica without these rows");

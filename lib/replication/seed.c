@@ -85,8 +85,9 @@ static int extend_base(struct seed *s, struct sc_err *err)
 	if (rc < 0 || !url[0])
 		return rc;
 	rc = sc_archive_open_noted(sc_build_log(s->build), url, &settings, &archive, err);
-	if (rc == SC_E_NOLOG || rc == SC_E_NOAUTH) { /* no retry would help this machine */
-		if (!sc_store_is_endpoint_error(err))
+	/* No retry would help this machine. */
+	if (rc == SC_E_NOLOG || rc == SC_E_NOAUTH || rc == SC_E_ENDPOINT) {
+		if (rc != SC_E_ENDPOINT)
 			err->next[0] = 0;
 		sc_site_warn(s->site->o, err);
 		return 0;

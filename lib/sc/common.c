@@ -24,6 +24,7 @@ static enum sc_error_code public_code(const struct sc_err *err)
 	case SC_E_DATA:
 		return SC_ERROR_CORRUPT;
 	case SC_E_NOLOG:
+	case SC_E_ENDPOINT:
 		return SC_ERROR_NOT_FOUND;
 	case SC_E_NOMEM:
 		return SC_ERROR_MEMORY;

@@ -170,10 +170,11 @@ static enum sc_verdict say(const struct sc_request *request, struct sc_answer *a
 	const char *region = w->region[0] ? w->region : a->region;
 	bool is_wrong_region = rule->code == SC_E_CONFIG && region[0] && a->status != 501 &&
 			       a->status != 403;
+	bool is_misaddressed = !strcmp(w->code, "NoSuchKey") && strstr(request->url, "list-type=");
 
 	memcpy(a->code, w->code, sizeof(a->code));
-	sc_err_set(err, rule->code, request->tried, "HTTP status %d%s%s", a->status,
-		   rule->s3 ? " " : "", rule->s3 ? w->code : "");
+	sc_err_set(err, is_misaddressed ? SC_E_ENDPOINT : rule->code, request->tried,
+		   "HTTP status %d%s%s", a->status, rule->s3 ? " " : "", rule->s3 ? w->code : "");
 	if (w->code[0] && !rule->s3) /* a code that is not in the table can be any text */
 		sc_peer_quote(err, " %s", w->code);
 	if (w->message[0])
@@ -188,8 +189,8 @@ static enum sc_verdict say(const struct sc_request *request, struct sc_answer *a
 		sc_err_next(err,
 			    "check that the bucket's KMS key exists, is enabled, and may be used "
 			    "with these credentials; see sc-s3(7)");
-	else if (!strcmp(w->code, "NoSuchKey") && strstr(request->url, "list-type="))
-		sc_err_next(err, SC_STORE_ENDPOINT_ADVICE);
+	else if (is_misaddressed)
+		sc_err_next(err, "the endpoint must not include the bucket's name");
 	else if (rule->next)
 		sc_err_next(err, "%s", rule->next);
 	else if (rule->code == SC_E_NOAUTH)

@@ -367,11 +367,6 @@ int sc_store_list(struct sc_store *store, const struct sc_store_listing *what, s
 	return rc < 0 ? rc : WATCHED(store->ops->list(store, what, each, arg, err));
 }
 
-bool sc_store_is_endpoint_error(const struct sc_err *err)
-{
-	return err && strcmp(sc_err_advice(err), SC_STORE_ENDPOINT_ADVICE) == 0;
-}
-
 static int end_listing(void *arg, const struct sc_store_item *item, struct sc_err *err)
 {
 	(void)arg;
@@ -380,17 +375,19 @@ static int end_listing(void *arg, const struct sc_store_item *item, struct sc_er
 	return 1;
 }
 
-bool sc_store_is_misaddressed(struct sc_store *store)
+int sc_store_check_endpoint(struct sc_store *store, struct sc_err *err)
 {
 	const struct sc_store_listing top = { .folders = true };
 	const char *endpoint = store->aws.endpoint; /* NULL outside S3 */
 	struct sc_err why;
 
-	if (!endpoint || !strstr(endpoint, store->place.bucket))
-		return false;
 	/* The name alone proves nothing, since a proxy's path may equal it. */
-	return sc_store_list(store, &top, end_listing, NULL, &why) < 0 &&
-	       sc_store_is_endpoint_error(&why);
+	if (!endpoint || !strstr(endpoint, store->place.bucket) ||
+	    sc_store_list(store, &top, end_listing, NULL, &why) != SC_E_ENDPOINT)
+		return 0;
+	if (err)
+		*err = why;
+	return why.code;
 }
 
 int sc_store_delete(struct sc_store *store, const char *key, struct sc_err *err)

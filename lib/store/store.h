@@ -182,16 +182,11 @@ int sc_store_list(struct sc_store *store, const struct sc_store_listing *what, s
 
 /*
  * An S3 endpoint that includes the bucket's name makes every object look missing. A listing shows
- * that mistake, because the server takes it for a read of another missing object.
+ * that mistake, because the server takes it for a read of another missing object, and it fails with
+ * SC_E_ENDPOINT. This returns that error, or else 0 with ERR untouched. It sends a listing only if the
+ * bucket's name occurs in the endpoint.
  */
-#define SC_STORE_ENDPOINT_ADVICE "the endpoint must not include the bucket's name"
-/*
- * Whether ERR, which may be NULL, has that advice. Callers must not replace it with their own. It is
- * not a cause, because the error keeps the cause of a missing archive, on which callers act.
- */
-bool sc_store_is_endpoint_error(const struct sc_err *err);
-/* Whether STORE has such an endpoint. Sends a listing if the bucket's name occurs in the endpoint. */
-bool sc_store_is_misaddressed(struct sc_store *store);
+int sc_store_check_endpoint(struct sc_store *store, struct sc_err *err);
 
 /* One that is not there is no error. */
 int sc_store_delete(struct sc_store *store, const char *key, struct sc_err *err);

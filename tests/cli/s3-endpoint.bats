@@ -82,3 +82,12 @@ keeps_other_advice() {
 	same <(sc-log read t) <(sc-catchup "$archive/t")
 	keeps_other_advice
 }
+
+@test "neither the error nor the check calls the archive missing" {
+	run -66 with_bucket sc-seal --json t --archive "$archive"
+	[[ $output == *'"error":"not_found"'* && $output != *archive_missing* ]]
+	run -2 sc-log check t
+	[[ $output == *"the endpoint must not include the bucket's name"* && $output != *'is missing'* ]]
+	sc-seal -q t --archive "$archive"
+	sc-log check t
+}

@@ -140,7 +140,12 @@ embed() {
 @test "every declaration of the engine's headers is kept and links" {
 	sort -u "$BATS_TEST_DIRNAME"/*-declarations.txt >released
 	"$BATS_TEST_DIRNAME/declarations.sh" "$SC_ROOT/lib" >now
-	run -1 grep -vxFf now released
+	# The list of codes may grow at its end, which moves their count.
+	grep '^#define SC_CODES(' released >codes
+	while read -r codes; do
+		[[ "$(grep '^#define SC_CODES(' now) " == "$codes "* ]]
+	done <codes
+	run -1 grep -vxFf now <(grep -v -e '^#define SC_CODES(' -e ': SC_ORD_COUNT$' released)
 
 	sed -nE 's/^extern [^(]*\b(sc_\w+)( \(|\[|$).*/-Wl,--require-defined=\1/p' released >symbols
 	[[ $(wc -l <symbols) -eq $(grep -c '^extern ' released) ]]

@@ -254,8 +254,7 @@ static bool is_source_empty(const struct move *m, const struct sc_err *err)
 {
 	const bool has_objects = m->from && (m->from->count || m->from->ships.count);
 
-	return sc_err_has_cause(err, SC_CAUSE_ARCHIVE_MISSING) && !has_objects &&
-	       !sc_store_is_endpoint_error(err);
+	return sc_err_has_cause(err, SC_CAUSE_ARCHIVE_MISSING) && !has_objects;
 }
 
 int sc_archive_move(struct sc_log *log, const char *url, const struct sc_store_settings *settings,

@@ -62,8 +62,6 @@ static int list(struct sc_archiver *archiver, unsigned how, struct sc_err *err)
 	    sc_holdings_check_present(archive, err) < 0) {
 		if (err)
 			err->errnum = ENOENT;
-		if (err && err->code == SC_E_NOLOG && sc_store_is_misaddressed(archive->store))
-			sc_err_next(err, SC_STORE_ENDPOINT_ADVICE);
 		return err ? err->code : rc;
 	}
 	if (rc == SC_E_NOLOG && !archive->relocated && !archive->dry && archive->record.url[0])

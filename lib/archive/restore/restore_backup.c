@@ -161,17 +161,11 @@ static int compare(struct backup *b, struct sc_err *err)
 				      SC_ARCHIVE_DRY | SC_ARCHIVE_NO_RECORD, &archiver, err);
 
 	if (rc == SC_E_NOLOG || (rc == 0 && !archiver->archive.epoch.epoch)) {
-		const bool is_misaddressed = rc < 0 && sc_store_is_endpoint_error(err);
-
 		rc = sc_err_set(err, SC_E_NOLOG, TRIED, "there is no archive '%s' in '%s'", b->name,
 				b->url);
 		sc_err_on(err, "backup", sc_log_path(b->log));
-		if (is_misaddressed)
-			sc_err_next(err, SC_STORE_ENDPOINT_ADVICE);
-		else
-			sc_err_next(err,
-				    "check the log's name, the archive's disk and --archive; if "
-				    "the archive is lost, add --archive none");
+		sc_err_next(err, "check the log's name, the archive's disk and --archive; if "
+				 "the archive is lost, add --archive none");
 		sc_err_cause(err, SC_CAUSE_ARCHIVE_MISSING);
 	}
 	if (rc == 0)

@@ -205,10 +205,6 @@ static void try_folder(struct sc_catchup *c, struct sc_err *err)
 		open_feed(c, name);
 		return;
 	}
-	if (sc_store_is_endpoint_error(err)) {
-		finish(c, err);
-		return;
-	}
 	if (c->o.archive)
 		sc_err_next(err, "set --archive to the archive that sc-seal writes, or to its "
 				 "parent directory");

@@ -91,7 +91,8 @@ bool sc_lookback_pass_archive(struct sc_lookback *w, const struct sc_err *failur
 {
 	const uint64_t at = sc_session_resume(w->query->session);
 	const bool is_lasting = failure->code == SC_E_DATA || failure->code == SC_E_REFUSED ||
-				failure->code == SC_E_NOLOG || failure->code == SC_E_CONFIG;
+				failure->code == SC_E_NOLOG || failure->code == SC_E_ENDPOINT ||
+				failure->code == SC_E_CONFIG;
 
 	if (at >= w->end || !is_lasting)
 		return false;
