@@ -159,3 +159,19 @@ check_reader() {
 		[[ $(sc-log read -q $log --since 2020-01-02 2>&1) == *'were removed'* ]]
 	done
 }
+
+@test "after a trim of shipped rows, readers report that the archive has them" {
+	seq 5 | sc-log append -q --create shipped
+	mkdir pieces
+	sc-seal -q shipped --archive pieces --ship
+	for before in 3 4; do
+		sc-log trim -q shipped --before $before
+		[[ $(sc-log info shipped) == *"offsets 1 to $((before - 1)) are only in the archive"* ]]
+	done
+	run -0 sc-log read shipped
+	[[ $output =~ 'offsets 1 to 3 are only in the archive'.*' with --archive '([^,]+), ]]
+	[[ $(sc-log read shipped --archive "${BASH_REMATCH[1]}" | jq '.[1]') == "$(seq 5)" ]]
+	cp shipped/archive.json trimmed.json
+	sc-seal -q shipped --archive pieces --ship
+	[[ $(jq -c .pieces trimmed.json) == "$(jq -c .pieces shipped/archive.json)" ]]
+}

@@ -162,6 +162,28 @@ static void record_uploads(struct sc_archive *archive)
 	sc_seal_close(seal);
 }
 
+/* Lets readers report that these shipped rows are only in the archive. If sc-seal has the lock, that does. */
+static void record_pieces(const struct sc_archive *archive, uint64_t before)
+{
+	struct sc_archive_record stored = { .epoch = 0 };
+	struct sc_seal *seal = NULL;
+	struct sc_err ignored;
+
+	if (!archive->ships.count || sc_seal_open(archive->log, false, &seal, &ignored) < 0)
+		return;
+	/* An sc-seal may have changed the record since the archive was opened. */
+	if (sc_archive_record_read(archive->log, &stored, &ignored) == 0 && !stored.unchecked &&
+	    stored.epoch == archive->epoch.epoch && !strcmp(stored.url, archive->url) &&
+	    sc_archive_add_ranges(&stored.pieces, &archive->ships, &ignored) == 0) {
+		sc_ranges_clip(&stored.pieces, 0, before);
+		if (sc_ranges_remove_all(&stored.pieces, &stored.held, &ignored) == 0 &&
+		    stored.pieces.count)
+			(void)sc_archive_record_write(archive->log, &stored, &ignored);
+	}
+	sc_archive_record_done(&stored);
+	sc_seal_close(seal);
+}
+
 int sc_holdings_trim(struct sc_log *log, uint64_t before, bool drop_unarchived,
 		     void (*warn)(const struct sc_err *err), struct sc_err *err)
 {
@@ -192,6 +214,8 @@ int sc_holdings_trim(struct sc_log *log, uint64_t before, bool drop_unarchived,
 	if (rc == 0 && removal.archiver && sc_archive_follows(&removal.archiver->archive) &&
 	    removal.archiver->archive.record.end < before)
 		record_uploads(&removal.archiver->archive);
+	else if (rc == 0 && removal.archiver)
+		record_pieces(&removal.archiver->archive, before);
 	sc_archiver_close(removal.archiver);
 	sc_ranges_done(&confirmed);
 	return rc;
