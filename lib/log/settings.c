@@ -215,7 +215,7 @@ static int no_settings(const struct sc_log *log, struct sc_err *err)
 	sc_log_err(log, err);
 	if (sc_settings_advise_recovery(log, err))
 		return SC_E_NOLOG;
-	if (has_file(log, "journal"))
+	if (has_file(log, "journal") && sc_log_check_vacant(log->path, NULL) < 0)
 		sc_err_next(err, "restore its log.json; its journals still exist");
 	else
 		sc_log_advise_create(log->path, err);

@@ -175,3 +175,21 @@ check_reader() {
 	sc-seal -q shipped --archive pieces --ship
 	[[ $(jq -c .pieces trimmed.json) == "$(jq -c .pieces shipped/archive.json)" ]]
 }
+
+@test "a first start that left no journal is not taken for a lost log.json" {
+	mkdir -p full/journal
+	for command in 'sc-log check' 'sc-log read' 'sc-log info' sc-seal; do
+		run $command full
+		[[ $status -ne 0 && $output == *'create it with: sc-log create full'* && $output != *restore* ]]
+	done
+	sc-log create full
+	sc-log append -q full <<<1
+	sc-log check full
+
+	mv full/log.json full/log.copy.json .
+	find full -mindepth 1 -maxdepth 1 ! -name journal -exec rm -r {} +
+	run -66 sc-log read full
+	[[ $output == *'restore its log.json'* ]]
+	mv log.json full
+	[[ $(sc-log read full) == '[1,1]' ]]
+}
