@@ -81,6 +81,7 @@ struct sc_feed_negotiation {
 	struct sc_err refusal;        /* of this attempt's first request; code 0: none */
 	int refusal_status;
 	bool refusal_is_final;
+	bool got_document;            /* in this attempt */
 };
 
 struct sc_feed_stream {
@@ -93,6 +94,7 @@ struct sc_feed_stream {
 	bool unproven;           /* its first line has yet to show that it is JSON Lines */
 	bool bad;                /* the rest of it is unusable */
 	struct sc_err no_feed;   /* why it is no feed at all; code 0: it may be one */
+	bool is_document;        /* that is because it is a single JSON document */
 	struct sc_span held;     /* its first line, in `jsonl`, while that may be a whole document */
 	bool may_join_lines;     /* the capture has set PYTHONUNBUFFERED for its command */
 	struct sc_span joined;   /* the remaining messages of such a line, in `jsonl` */

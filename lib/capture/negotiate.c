@@ -5,6 +5,7 @@
  * graphql-sse refuses anything else. Until the feed has been open, an attempt therefore tries each
  * applicable request once. If all fail, the first refusal counts, since the others were guesses.
  */
+#include "base/peer.h"
 #include "capture/capture_internal.h"
 #include "net/http/client/httphead.h"
 
@@ -119,6 +120,18 @@ static void count_as_refusal(const struct sc_feed_connection *c, struct sc_clien
 		ended->wait_ms = -1;
 }
 
+/* A JSON document is probably the server's own error. A page, such as a login, explains nothing. */
+static void quote_document(struct sc_feed_negotiation *n, const struct sc_err *document)
+{
+	if (n->refusal.code && !n->got_document) {
+		sc_peer_quote(&n->refusal, ", and to another form of the request, %s",
+			      document->reason);
+		sc_err_next(&n->refusal, "%s", sc_err_advice(document));
+		sc_peer_mark_advice(&n->refusal);
+	}
+	n->got_document = true;
+}
+
 static void restore_first_refusal(const struct sc_feed_negotiation *n,
 				  struct sc_client_ended *ended, struct sc_err *err)
 {
@@ -147,6 +160,8 @@ int sc_feed_negotiate_ended(struct sc_feed_connection *c, struct sc_client_ended
 	}
 	if (ended->was_open)
 		count_as_refusal(c, ended);
+	if (ended->was_open && c->stream.is_document)
+		quote_document(n, &c->stream.no_feed);
 	if (!sc_capture_is_http(c) && ended->format != SC_CLIENT_NO_STREAM)
 		return request_stream(c, ended->format, err);
 	if (has_alternative(c, ended))

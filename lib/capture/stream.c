@@ -57,6 +57,7 @@ static int refuse(struct sc_feed_connection *c, const char *what, struct sc_span
 	struct sc_feed_stream *s = &c->stream;
 
 	sc_err_set(&s->no_feed, SC_E_PROTOCOL, TRIED, "the response %s", what);
+	s->is_document = s->held.len > 0;
 	line = sc_utf8_truncate(line, 100);
 	if (line.len && !c->o->url_command && sc_utf8_valid(line) && sc_http_text(line))
 		sc_peer_quote(&s->no_feed, " ('%.*s')", (int)line.len, line.data);

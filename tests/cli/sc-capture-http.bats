@@ -306,3 +306,19 @@ capture_unfinished() { # BODY
 	run -0 --separate-stderr capture --sse -n 1
 	[[ $output == 1 && ${EPOCHREALTIME%.*} -ge $until_s ]] # EPOCHSECONDS can lag by a tick
 }
+
+@test "after a refused upgrade, the server's own JSON error is quoted, and a login page is not" {
+	local error=$json$'{"reason":"Expired"}\n' page=${ok}text/html$end$'<p>Log in\n' refusal
+
+	for refusal in 403:77 404:66; do
+		set -- http "HTTP/1.1 ${refusal%:*} No"$'\r\nContent-Length: 0'"$end"
+		server "error${refusal%:*}" "$@" next http "$error" next http "$error" next http "$error"
+		run "-${refusal#*:}" capture
+		[[ $output == *"${refusal%:*}"*"JSON document ('{\"reason\":\"Expired\"}')"*"add --header 'Accept: application/json'"* ]]
+		[[ $output != *token* ]]
+		prints <(echo '{"reason":"Expired"}') capture --header 'Accept: application/json' -n 1
+	done
+	server login http $'HTTP/1.1 403 No\r\nContent-Length: 0'"$end" next http "$page"
+	run -77 capture
+	[[ $output == *token* && $output != *'Log in'* ]]
+}
