@@ -69,9 +69,9 @@ static int enqueue(struct sc_source *s, int rc, struct sc_bytes *lines, struct s
 		return rc;
 	if (rc > 0)
 		sc_outages_describe_damage(sc_history_name(s->history), err);
-	if (!s->outages->has_warned)
+	if (!s->warned_of_record)
 		s->o->warn(err);
-	s->outages->has_warned = true;
+	s->warned_of_record = true;
 	sc_err_clear(err);
 	return 0;
 }
@@ -107,8 +107,7 @@ int sc_source_open_outages(struct sc_source *s, struct sc_err *err)
 	rc = enqueue(s, read_archived(h, &lines, err), &lines, err);
 	if (rc == 0 && h->log)
 		rc = sc_source_update_outages(s, err);
-	if (rc == 0 && s->o->rows->outages && !s->outages->queue.has_record &&
-	    !s->outages->has_warned)
+	if (rc == 0 && s->o->rows->outages && !s->outages->queue.has_record && !s->warned_of_record)
 		sc_say(SC_WARNING, SC_OUTAGES_NO_RECORD);
 	return rc;
 }
@@ -218,7 +217,7 @@ static void warn_of_source(const struct sc_source *s, bool continues)
 
 	h->outages = SC_OUTAGES_TEXT;
 	h->has_outages = false;
-	if (rc < 0 || read_local(h, &lines, &err) < 0)
+	if ((rc < 0 || read_local(h, &lines, &err) < 0) && !s->warned_of_record)
 		s->o->warn(&err);
 	for (struct sc_span rest = sc_bytes_span(&lines); sc_outages_next(&rest, &o);) {
 		const bool is_inside = ends_after_start(&o, s, continues) &&

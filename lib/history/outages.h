@@ -19,7 +19,6 @@
 struct sc_source_outages {
 	struct sc_outage_queue queue;
 	struct sc_outage_tail tail;
-	bool has_warned; /* of a damaged or unreadable record */
 };
 
 /* Whether readers warn of outages: with --contiguous or -v, or at a terminal. */

@@ -41,6 +41,7 @@ struct sc_source {
 	bool done, timed, window;   /* timed: `time_us` came from --time-from */
 	struct sc_gaps gaps;
 	struct sc_source_outages *outages; /* of history/outages.h, if the replay needs them; or NULL */
+	bool warned_of_record;      /* of outages, which is damaged or unreadable */
 	struct sc_prune prune;
 	struct sc_ahead ahead;
 	struct sc_bytes label;      /* `name` as a JSON string */

@@ -220,3 +220,15 @@ all_give() { for reader in read_log catchup sub; do gives "$1" "$reader" "${@:2}
 	run -65 sc-pub --pairs "$url/published" <in
 	[[ $output == *"omit the reader's --outages"* ]]
 }
+
+@test "a reader warns once of a damaged record" {
+	seq 5 | sc-log append -q --create junk
+	echo junk >junk/outages.jsonl
+	for option in --follow --outages --count=1; do
+		run -0 --separate-stderr sc-log read junk "$option" --to 1 --contiguous
+		[[ $output == '[1,1]' && $stderr == *'damaged lines'*'--scrub 0'*'sc-log check'* && $stderr != *$'\n'* ]]
+	done
+	run sc-seal junk --scrub 0 # there is no other copy
+	run sc-log check junk
+	[[ $output == *outages.jsonl* ]]
+}
