@@ -15,6 +15,6 @@ case $build in
 *[\ :]*) fail "they need a path without spaces or colons, unlike '$build'; clone sc into another directory" ;;
 esac
 
-if [ "$(uname -m)" = x86_64 ] && [ -z "${SC_DUCKDB-}" ] && ! grep -qw avx2 /proc/cpuinfo; then
-	fail "DuckDB 2.0 needs a processor with AVX2; give a virtual machine the host's processor type, or set SC_DUCKDB to the file libduckdb.so of DuckDB 1.5"
+if [ "$(uname -m)" = x86_64 ] && [ -z "${SC_DUCKDB-}" ] && ! grep -w avx2 /proc/cpuinfo | grep -qw bmi2; then
+	fail "DuckDB 2.0 needs a processor with AVX2 and BMI2; give a virtual machine the host's processor type, or set SC_DUCKDB to the file libduckdb.so of DuckDB 1.5"
 fi

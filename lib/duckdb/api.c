@@ -16,17 +16,17 @@
 struct sc_duckdb sc_duckdb;
 static struct sc_err failure;
 
-static bool lacks_avx2(void)
+static bool is_old_processor(void)
 {
 #ifdef __x86_64__
-	return !__builtin_cpu_supports("avx2");
+	return !__builtin_cpu_supports("avx2") || !__builtin_cpu_supports("bmi2");
 #else
 	return false;
 #endif
 }
 
 /*
- * DuckDB 2.0's own build uses AVX2 already while it is loaded, but other builds do not need it.
+ * DuckDB 2.0's own build uses AVX2 and BMI2 already while it is loaded, but other builds need neither.
  * A child process finds out, because dlopen cannot be abandoned half way.
  */
 static bool needs_newer_processor(const char *file)
@@ -34,7 +34,7 @@ static bool needs_newer_processor(const char *file)
 	int status = 0;
 	pid_t child;
 
-	if (!lacks_avx2())
+	if (!is_old_processor())
 		return false;
 	(void)signal(SIGCHLD, SIG_DFL); /* if it was ignored, the child would leave no status */
 	child = fork();
@@ -60,7 +60,7 @@ static void load(void)
 
 	if (needs_newer_processor(file)) {
 		sc_err_set(&failure, SC_E_CONFIG, "cannot load DuckDB",
-			   "it needs a processor with AVX2");
+			   "it needs a processor with AVX2 and BMI2");
 		sc_err_next(&failure, "give a virtual machine the host's processor type, or set "
 				      "SC_DUCKDB to the file " LIBRARY " of DuckDB 1.5");
 		return;

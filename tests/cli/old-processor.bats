@@ -67,3 +67,10 @@ with_emulator() {
 	run -0 sc-log verify t
 	[[ $output == *'not checked'*AVX2* ]]
 }
+
+@test "SQL gives the same advice on a processor that has AVX2 but lacks BMI2" {
+	sc-log append -q --create t <<<'{"n":1}'
+	CPU=max,-bmi2 run -78 sc-sql t 'SELECT count(*) n FROM log'
+	[[ $output == *BMI2*"host's processor type"* ]]
+	[[ $(CPU=max sc-sql t 'SELECT count(*) n FROM log') == '{"n":1}' ]]
+}
