@@ -83,11 +83,13 @@ static void warn_of_takeover(const struct sc_consumer_options *o, const struct s
 			     uint64_t finished)
 {
 	enum sc_run_cursor cursor = SC_RUN_NO_CURSOR;
+	char text[SC_JOBS_TAKEOVER_SIZE];
 
 	if (o->cursor)
 		cursor = has_content(o->cursor) ? SC_RUN_SAVED_CURSOR : SC_RUN_NEW_CURSOR;
 	if (sc_jobs_is_takeover(sc_jobs_last_run(last), finished, cursor))
-		sc_say(SC_WARNING, SC_JOBS_TAKEOVER, o->name, last->finished + 1, finished + 1);
+		sc_say(SC_WARNING, "%s",
+		       sc_jobs_describe_takeover(o->name, last->finished, finished, cursor, text));
 }
 
 /* Reports are not synced, and follow the cursor by up to a second. */

@@ -112,3 +112,19 @@ teardown() { sc_teardown; }
 	run -1 sc-log read crashing --exec 'sh crash || exit 1' --exec-skip failed
 	[[ $output == *'[2,2]'* && $(<failed) == '[1,1]' ]]
 }
+
+@test "a job that has lost its cursor is told how to get the skipped rows" {
+	local reader
+
+	serve server t
+	for reader in "sc-sub $url/t --until-end" 'sc-log read t' 'sc-catchup t'; do
+		read -ra reader <<<"$reader"
+		"${reader[@]}" --name "${reader[0]}" --cursor c --start earliest >/dev/null
+		rm c
+		seq 2 | sc-log append t >skipped
+		run -0 "${reader[@]}" --name "${reader[0]}" --cursor c --start latest
+		[[ $output =~ 'cursor may have been lost'.*--from\ ([0-9]+)\ --to\ ([0-9]+)' instead of --name' ]]
+		same skipped <("${reader[@]}" --from "${BASH_REMATCH[1]}" --to "${BASH_REMATCH[2]}")
+		rm c
+	done
+}

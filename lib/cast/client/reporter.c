@@ -162,7 +162,7 @@ void sc_reporter_start(struct sc_reporter *r, const struct sc_cursor *cursor, ui
 {
 	enum sc_run_cursor kind = SC_RUN_NO_CURSOR;
 	const struct sc_last_run last = r->last_run;
-	char text[512];
+	char text[SC_JOBS_TAKEOVER_SIZE];
 
 	if (!last.exists || !first)
 		return;
@@ -174,7 +174,7 @@ void sc_reporter_start(struct sc_reporter *r, const struct sc_cursor *cursor, ui
 		return;
 	if (!sc_jobs_is_takeover(last, first - 1, kind))
 		return;
-	snprintf(text, sizeof(text), SC_JOBS_TAKEOVER, r->report.name, last.finished + 1, first);
+	sc_jobs_describe_takeover(r->report.name, last.finished, first - 1, kind, text);
 	sc_pipe_warning(r->pipe, text);
 }
 

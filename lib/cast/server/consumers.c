@@ -235,6 +235,7 @@ static void join(struct sc_visit *v, const struct sc_progress_report *report)
 {
 	const char *name = report->name;
 	const struct sc_status *saved;
+	char text[SC_JOBS_TAKEOVER_SIZE];
 
 	load(v->host, name); /* a local run may have ended since the last exchange */
 	v->consumer = find_or_add(v->host, name);
@@ -244,8 +245,9 @@ static void join(struct sc_visit *v, const struct sc_progress_report *report)
 	/* A healthy job may have finished rows before its first report. */
 	if (saved->failing && saved->started_us != report->run.started_us &&
 	    sc_jobs_is_takeover(sc_jobs_last_run(saved), report->finished, SC_RUN_SAVED_CURSOR))
-		sc_app_say(v->app, SC_WARNING, "stream '%s': " SC_JOBS_TAKEOVER, v->host->name,
-			   name, saved->finished + 1, report->finished + 1);
+		sc_app_say(v->app, SC_WARNING, "stream '%s': %s", v->host->name,
+			   sc_jobs_describe_takeover(name, saved->finished, report->finished,
+						     SC_RUN_SAVED_CURSOR, text));
 	v->consumer->retired = false;
 	LIST_INSERT_HEAD(&v->consumer->visits, v, consumer_link);
 }

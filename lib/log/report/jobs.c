@@ -285,6 +285,29 @@ bool sc_jobs_is_takeover(struct sc_last_run last, uint64_t finished, enum sc_run
 	return finished < last.finished || (finished > last.finished && !last.may_be_stale);
 }
 
+const char *sc_jobs_describe_takeover(const char *name, uint64_t left, uint64_t finished,
+				      enum sc_run_cursor cursor, char text[SC_JOBS_TAKEOVER_SIZE])
+{
+	char remedy[160] = "";
+
+	if (cursor == SC_RUN_NEW_CURSOR && finished > left)
+		snprintf(remedy, sizeof(remedy),
+			 ": to get the skipped rows, run once with --from %" PRIu64 " --to %" PRIu64
+			 " instead of --name, --cursor and --start",
+			 left + 1, finished);
+	snprintf(text, SC_JOBS_TAKEOVER_SIZE,
+		 "consumer '%s' was left at offset %" PRIu64
+		 ", and this run takes over its name at offset %" PRIu64
+		 "%s%s; if that was another job, the check misses its failures until it runs "
+		 "again, so omit --name from a replay",
+		 name, left + 1, finished + 1,
+		 cursor == SC_RUN_NEW_CURSOR
+			 ? "; its cursor is new, so the job's cursor may have been lost"
+			 : "",
+		 remedy);
+	return text;
+}
+
 static const char *served_name(const char *consumer, char name[SC_STATUS_NAME_SIZE])
 {
 	snprintf(name, SC_STATUS_NAME_SIZE, "%s" SERVED, consumer);

@@ -71,10 +71,10 @@ enum sc_run_cursor { SC_RUN_NO_CURSOR, SC_RUN_NEW_CURSOR, SC_RUN_SAVED_CURSOR };
 struct sc_last_run sc_jobs_last_run(const struct sc_status *status);
 /* Whether a run that starts after FINISHED seems to be another job than LAST. */
 bool sc_jobs_is_takeover(struct sc_last_run last, uint64_t finished, enum sc_run_cursor cursor);
-/* Its arguments are the name, and the offsets at which the two jobs continue. */
-#define SC_JOBS_TAKEOVER \
-	"consumer '%s' was left at offset %" PRIu64 ", and this run takes over its name at offset %" PRIu64 \
-	"; if that was another job, the check misses its failures until it runs again, so omit --name from a replay"
+/* The warning about such a run of consumer NAME, which was LEFT after that offset. Returns TEXT. */
+#define SC_JOBS_TAKEOVER_SIZE 768
+const char *sc_jobs_describe_takeover(const char *name, uint64_t left, uint64_t finished, enum sc_run_cursor cursor,
+				      char text[SC_JOBS_TAKEOVER_SIZE]);
 /* As sc_status_hold, for a server with a connection of CONSUMER. It does not count as a local reader. */
 int sc_jobs_hold_served(const char *log, const char *consumer);
 bool sc_jobs_consumer_runs(const char *log, const char *consumer);
