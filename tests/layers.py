@@ -18,7 +18,7 @@ PROTOCOLS = {"cast", "durable", "msg"}
 LIB = Path("lib")
 # What a read-only module may call in lib/store. A new function counts as a write until it is listed here.
 STORE_READS = re.compile(
-    r"sc_(place|prefetch)_\w+"
+    r"sc_(place|prefetch)_\w+|sc_store_check_endpoint"
     r"|sc_store_(open|close|url|folder|is_\w+|watch_\w+|report_decay|head|get|range|tail|list|verify|uncache)"
 )
 # The most files that may call each other in a cycle, in a directory and below it.
