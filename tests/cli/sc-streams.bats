@@ -97,7 +97,9 @@ usage() { # STATUS WORDS ARGUMENT...
 	head -c 5000 data/streams.mdb >short
 	mkdir broken
 	mv short broken/streams.mdb
-	usage 65 "cannot open store 'broken/streams.mdb': MDB_CORRUPTED: Located page was wrong type; restore it from a backup" ls broken
+	local reason='MDB_CORRUPTED: Located page was wrong type'
+	! has_lmdb_1 || reason='MDB_PAGE_NOTFOUND: Requested page not found'
+	usage 65 "cannot open store 'broken/streams.mdb': $reason; restore it from a backup" ls broken
 	chmod 444 data/streams.mdb-lock
 	local plain=()
 	[[ $EUID -ne 0 ]] || plain=(setpriv "--bounding-set=-dac_override,-dac_read_search")

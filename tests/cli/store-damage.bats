@@ -198,6 +198,7 @@ listening_or_gone() { ! running server || has server.err 'listening on'; }
 }
 
 @test "a released store gets checksums on request, and verify counts the messages without" {
+	needs_lmdb_0_9
 	zstd -dc "$BATS_TEST_DIRNAME/../released/092279c-data.tar.zst" | tar -x -m --no-same-owner --no-overwrite-dir
 	mv streams s
 	url=${url%/p}/chat
@@ -308,6 +309,9 @@ restore_backup() { sh -ec "$(manual_block 'mv s damaged')"; }
 
 convert() { bash -c "$(manual_block '#!.bin.bash')"; }
 
+# Their positions in the first page.
+magic_and_version() { if has_lmdb_1; then echo 24 28; else echo 16 20; fi; }
+
 @test "a store of another version of LMDB is not only called damaged, and a backup repairs a damaged header" {
 	command -v mdb_copy || skip "mdb_copy is missing; install lmdb-utils"
 	local advice='convert it as sc-streams(5) describes; otherwise restore it from a backup' at
@@ -316,7 +320,7 @@ convert() { bash -c "$(manual_block '#!.bin.bash')"; }
 	fill 1
 	stop server
 	back_up
-	for at in 16 20; do # the magic number and the version
+	for at in $(magic_and_version); do
 		printf x | dd of=s/streams.mdb bs=1 seek=$at conv=notrunc status=none
 		refused 65 'if another version of LMDB wrote it' sc-streams ls s
 		refused 65 "$advice" sc-streams verify s
@@ -330,11 +334,11 @@ convert() { bash -c "$(manual_block '#!.bin.bash')"; }
 @test "unlike a store, a log needs no conversion for another version of LMDB" {
 	local at
 
-	for at in 16 20; do
+	for at in $(magic_and_version); do
 		echo $at | sc-log append -q --create t
 		printf x | dd of=t/index.mdb bs=1 seek=$at conv=notrunc,nocreat status=none
 	done
-	[[ $(sc-log read t --payload) == $'16\n20' ]]
+	[[ $(sc-log read t --payload) == "$(magic_and_version | tr ' ' '\n')" ]]
 }
 
 @test "the conversion script keeps messages, cursors and keys, and leaves the store alone if it fails" {

@@ -318,3 +318,16 @@ append_whole() {
 
 # Whether the programs have a sanitizer, which uses memory of its own. ldd would miss a static runtime.
 is_sanitized() { grep -qa '__[at]san_init' "$SC_BUILD/bin/sc-log"; }
+
+# Whether the programs load LMDB 1.0 or later.
+has_lmdb_1() {
+	local library
+
+	library=$(ldd "$SC_BUILD/bin/sc-streams" | awk '/liblmdb/ { print $3 }')
+	[[ -f $library ]] && python3 -c 'import ctypes, sys
+major = ctypes.c_int()
+ctypes.CDLL(sys.argv[1]).mdb_version(ctypes.byref(major), None, None)
+sys.exit(major.value < 1)' "$library"
+}
+
+needs_lmdb_0_9() { ! has_lmdb_1 || skip "the sample store has the format of LMDB 0.9, which 1.0 cannot open"; }

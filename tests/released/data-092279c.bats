@@ -49,6 +49,7 @@ teardown() { sc_teardown; }
 }
 
 @test "a stream store keeps its streams, fork and producer" {
+	needs_lmdb_0_9
 	run -0 sc-streams verify streams
 	[[ $output == '2 streams (0 gone), 3 messages, 23 bytes, 1 producers'* ]]
 	ready server sc-streams streams --listen 127.0.0.1:0

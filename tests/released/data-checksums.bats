@@ -10,6 +10,7 @@ setup() {
 teardown() { sc_teardown; }
 
 @test "a stream store has its messages with and without checksums" {
+	needs_lmdb_0_9
 	[[ $(sc-streams verify --json s | jq -c '[.messages, .messages_without_checksum, .faults]') == '[4,3,0]' ]]
 	ready server sc-streams s --listen 127.0.0.1:0
 	# shellcheck disable=SC2154 # ready sets it

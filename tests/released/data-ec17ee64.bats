@@ -129,6 +129,7 @@ counts() { sc-streams verify --json "$1" | jq -c '[.messages, .messages_without_
 }
 
 @test "a stream store keeps its messages, producer, fork and closed stream" {
+	needs_lmdb_0_9
 	producer=(-H 'Producer-Id: p' -H 'Producer-Epoch: 0')
 	[[ $(counts streams) == '[4,0,0]' ]]
 	ready server sc-streams streams --listen 127.0.0.1:0
@@ -141,6 +142,7 @@ counts() { sc-streams verify --json "$1" | jq -c '[.messages, .messages_without_
 }
 
 @test "an upgraded stream store keeps its new id, and checksums further messages" {
+	needs_lmdb_0_9
 	ready server sc-streams streams-upgraded --listen 127.0.0.1:0
 	[[ $(status_of a -d 3) == 204 ]]
 	[[ $(request a -D headers) == '[1,2,3]' ]]
@@ -150,6 +152,7 @@ counts() { sc-streams verify --json "$1" | jq -c '[.messages, .messages_without_
 }
 
 @test "a token file keeps its rights and its prefix" {
+	needs_lmdb_0_9
 	ready server sc-streams streams --listen 127.0.0.1:0 --token-file tokens
 	[[ $(status_of chat/1) == 401 ]]
 	[[ $(status_of chat/1 --oauth2-bearer sample-reader) == 200 ]]

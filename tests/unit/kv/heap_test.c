@@ -1,6 +1,8 @@
 /* LMDB's large blocks stay out of a heap that has gaps for them, judged by the allocator's counts. */
 #include "kv/heap.h"
 
+#include <lmdb.h>
+
 #include "../log/help.h"
 
 #define LOGS 4
@@ -13,6 +15,7 @@ TEST(logs_that_are_opened_after_a_burst_of_buffers_add_little_to_the_heap)
 	struct sc_log *logs[LOGS];
 	struct mallinfo2 before, after;
 	char path[240];
+	int major;
 
 	SKIP_UNLESS(!SC_SANITIZED);
 	log_new(0);
@@ -34,7 +37,9 @@ TEST(logs_that_are_opened_after_a_burst_of_buffers_add_little_to_the_heap)
 	for (size_t i = 0; i < LOGS; i++)
 		sc_log_close(logs[i]);
 	log_done();
-	CHECK_INT((after.uordblks - before.uordblks) >> 20, 0);
+	/* LMDB 1.0 has a third block for each log, of 512 KiB, which is too small to be mapped. */
+	mdb_version(&major, NULL, NULL);
+	CHECK_INT((after.uordblks - before.uordblks) >> 20, major >= 1 ? LOGS / 2 : 0);
 	CHECK_INT(after.hblks - before.hblks, 2 * LOGS);
 	CHECK_INT(mallinfo2().hblks, before.hblks);
 }
