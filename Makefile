@@ -282,7 +282,7 @@ fuzz: ## run each fuzz target for FUZZ_SECONDS
 		$(FUZZ:%=build/fuzzer/libfuzzer/%)
 	@FUZZ_SECONDS=$(FUZZ_SECONDS) tests/fuzz.sh $(FUZZ)
 
-bench: deps ## measure against peers, in about 36 minutes (ONLY='table books': those groups; ONLY=all)
+bench: deps ## measure against peers (ONLY='table books': those groups; ONLY=all)
 	+@$(BUILD) duckdb slatedb all bench-tools
 	@SC_BUILD=$(OUT) tests/bench/run.sh $(if $(ONLY),--only '$(ONLY)')
 
