@@ -75,7 +75,7 @@ struct sc_health {
 	bool retired, clock_jumped;
 	bool archive_hangs; /* so it is described only as the log records it */
 	int64_t age_ms, unarchived_ms;
-	bool knows_missed; /* only with a limit, and if the log is not retired and its outages are known */
+	bool knows_missed;                    /* false without a limit, and for a retired log */
 	int64_t missed_ms;                    /* of the last hour */
 	uint64_t disk_bytes, disk_free_bytes; /* both 0 if unknown */
 	char *problems[SC_PROBLEM_COUNT];     /* each with its remedy; NULL: absent */

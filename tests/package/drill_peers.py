@@ -1,7 +1,8 @@
 """The peers of deb-drill.bats, on loopback: a monitor (port 8000), a mail server (25) and a WebSocket feed (9110).
 
 The monitor appends "SECONDS PATH" to the file requests, and the mail server each message to the file mail.
-The feed at /NAME appends a line to feed/NAME.connections for each request. The file feed/NAME selects a failure:
+The feed at /NAME appends a line to feed/NAME.connections for each request. With ?after=N, its numbers continue after N.
+The file feed/NAME selects a failure:
 
     heartbeats   send no trades
     one-channel  send no trades of ETH
@@ -58,7 +59,8 @@ class Feed(BaseHTTPRequestHandler):
     protocol_version = "HTTP/1.1"
 
     def do_GET(self):
-        self.path = self.path.partition("?")[0]
+        self.path, _, after = self.path.partition("?after=")
+        numbers[self.path] = max(numbers[self.path], int(after or 0))
         self.control = Path("feed" + self.path)
         self.close_connection = True
         append(f"{self.control}.connections", f"{time.time():.0f}")
