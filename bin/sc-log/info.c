@@ -130,6 +130,8 @@ struct archive_info {
 	const char *url;       /* NULL: it has none, or the record cannot be read */
 	const char *problem;
 	struct verdict verdict; /* not read for a line of a piped list */
+	bool is_damaged;        /* this is not read for any list but one in JSON */
+	struct sc_err damage;
 };
 
 static int read_status(struct sc_log *log, struct archive_info *a, struct sc_err *err)
@@ -198,22 +200,22 @@ static void print_archive(const struct archive_info *a, const char *separator)
 	putchar('\n');
 }
 
-static void put_integrity(struct sc_log *log, bool archived, struct sc_jsonw *w)
+static void put_integrity(struct sc_log *log, const struct archive_info *a, struct sc_jsonw *w)
 {
-	struct sc_err damage;
+	const bool archived = a->url;
 
 	sc_jsonw_object(w, "verified_us");
 	sc_jsonw_i64(w, "local", sc_scrub_verified_us(log, SC_RETAIN_LOCAL));
 	sc_jsonw_i64_or_null(w, "archive", archived, sc_scrub_verified_us(log, SC_RETAIN_ARCHIVE));
 	sc_jsonw_end(w);
-	if (sc_damage_check(log, true, &damage, &damage) != 0)
-		sc_jsonw_str(w, "damage", damage.reason);
+	if (a->is_damaged)
+		sc_jsonw_str(w, "damage", a->damage.reason);
 }
 
-static void print_integrity(struct sc_log *log, bool archived)
+static void print_integrity(struct sc_log *log, const struct archive_info *a)
 {
+	const bool archived = a->url;
 	int64_t now_us = sc_wall_us();
-	struct sc_err damage;
 
 	printf("verified     every local file within the last %s",
 	       SC_DURATION((now_us - sc_scrub_verified_us(log, SC_RETAIN_LOCAL)) / 1000));
@@ -222,12 +224,12 @@ static void print_integrity(struct sc_log *log, bool archived)
 		       display_is_terminal() ? "\n             " : " ",
 		       SC_DURATION((now_us - sc_scrub_verified_us(log, SC_RETAIN_ARCHIVE)) / 1000));
 	putchar('\n');
-	if (sc_damage_check(log, true, &damage, &damage) == 0)
+	if (!a->is_damaged)
 		return;
 	if (display_is_terminal()) /* the remedy follows, among the problems */
-		display_field("damage", "%s", damage.reason);
+		display_field("damage", "%s", a->damage.reason);
 	else
-		printf("damage       %s; %s\n", damage.reason, sc_err_advice(&damage));
+		printf("damage       %s; %s\n", a->damage.reason, sc_err_advice(&a->damage));
 }
 
 static struct sc_losses read_losses(struct sc_log *log)
@@ -478,7 +480,7 @@ static int put_info(struct sc_log *log, const struct sc_log_state *s, const stru
 		put_replica(log, &w);
 	sc_retention_put(&sc_settings_of(log)->retention, &w);
 	put_archive(a, &w);
-	put_integrity(log, a->url, &w);
+	put_integrity(log, a, &w);
 	put_table(log, &w);
 	put_losses(log, &w);
 	put_outages(read_outages(log), &w);
@@ -527,7 +529,7 @@ static void print_text(struct sc_log *log, const struct sc_log_state *s,
 		fputs("archive      ", stdout);
 		print_archive(a, "\n             ");
 	}
-	print_integrity(log, a->url);
+	print_integrity(log, a);
 	print_table(log);
 	print_losses(log);
 	print_outages(read_outages(log));
@@ -565,6 +567,18 @@ static void print_summary(struct sc_log *log, const struct sc_log_state *s,
 		print_archive(a, ", ");
 }
 
+/* A mount that shows old files is no property of the log, so it is an error and not a finding. */
+static int check_mount(const struct archive_info *a, struct sc_err *err)
+{
+	if (a->verdict.failed && a->verdict.failure.code == SC_E_BUSY)
+		*err = a->verdict.failure;
+	else if (a->is_damaged && a->damage.code == SC_E_BUSY)
+		*err = a->damage;
+	else
+		return 0;
+	return SC_E_BUSY;
+}
+
 static int describe_log(const char *path, bool json, struct overview *list, struct sc_err *err)
 {
 	struct sc_bytes text = { .max = 64U << 20 };
@@ -581,11 +595,11 @@ static int describe_log(const char *path, bool json, struct overview *list, stru
 		rc = sc_log_usage(log, &usage, err);
 	if (rc == 0 && (json || !list || display_is_terminal()))
 		read_health(log, list != NULL, &archive.verdict);
-	if (archive.verdict.failed && archive.verdict.failure.code == SC_E_BUSY) {
-		*err = archive.verdict
-			       .failure; /* a mount shows old files, so the figures are unsure */
-		rc = SC_E_BUSY;
-	}
+	if (rc == 0 && (json || !list))
+		archive.is_damaged = sc_damage_check(log, true, &archive.damage, &archive.damage) !=
+				     0;
+	if (rc == 0)
+		rc = check_mount(&archive, err);
 	if (rc == 0)
 		read_archive(log, state.floor, &archive);
 	if (rc == 0 && (json || !list))

@@ -69,6 +69,11 @@ static int examine_archive(struct sc_exam *e, struct sc_err *err)
 
 	if (rc < 0)
 		return rc;
+	if (e->archive.audit == SC_E_BUSY) { /* the log's mount shows old files */
+		if (err)
+			*err = e->archive.fault;
+		return SC_E_BUSY;
+	}
 	audit_archive(e);
 	if (h->archive.never_worked)
 		sc_exam_add(e, SC_FOUND_ARCHIVE,
