@@ -193,3 +193,12 @@ check_reader() {
 	mv log.json full
 	[[ $(sc-log read full) == '[1,1]' ]]
 }
+
+@test "a trim that records its shipped rows makes no sc-seal fail" {
+	seq 200 | sc-log append -q --create u
+	mkdir ar
+	sc-seal -q u --archive ar --ship
+	# shellcheck disable=SC2016 # its own shell expands it
+	start trims bash -c 'for n in {2..100}; do sc-log trim -q u --before "$n"; done; touch trimmed'
+	bash -ec 'until [[ -e trimmed ]]; do sc-seal -q u --archive ar --ship; done'
+}

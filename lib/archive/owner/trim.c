@@ -147,10 +147,10 @@ static void survey_copies(struct sc_removal *r, struct sc_ranges *confirmed,
 static void record_uploads(struct sc_archive *archive)
 {
 	struct sc_archive_record stored = { .epoch = 0 };
-	struct sc_seal *seal = NULL;
+	struct sc_seal *seal = sc_seal_hold_briefly(archive->log);
 	struct sc_err ignored;
 
-	if (sc_seal_open(archive->log, false, &seal, &ignored) < 0)
+	if (!seal)
 		return;
 	/* It may have taken the archive over since that was opened. */
 	if (sc_archive_record_read(archive->log, &stored, &ignored) == 0 &&
@@ -166,10 +166,10 @@ static void record_uploads(struct sc_archive *archive)
 static void record_pieces(const struct sc_archive *archive, uint64_t before)
 {
 	struct sc_archive_record stored = { .epoch = 0 };
-	struct sc_seal *seal = NULL;
+	struct sc_seal *seal = archive->ships.count ? sc_seal_hold_briefly(archive->log) : NULL;
 	struct sc_err ignored;
 
-	if (!archive->ships.count || sc_seal_open(archive->log, false, &seal, &ignored) < 0)
+	if (!seal)
 		return;
 	/* An sc-seal may have changed the record since the archive was opened. */
 	if (sc_archive_record_read(archive->log, &stored, &ignored) == 0 && !stored.unchecked &&

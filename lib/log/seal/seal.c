@@ -20,6 +20,7 @@
 #include "log/seal/seal_internal.h"
 
 #define LOCK_FILE "seal.lock"
+#define BRIEF_MS 5000 /* how long a sealer waits for a brief holder of the lock */
 
 static int busy(int fd, const char *path, struct sc_err *err)
 {
@@ -39,23 +40,49 @@ static int busy(int fd, const char *path, struct sc_err *err)
 	return SC_E_BUSY;
 }
 
-static int take_lock(struct sc_seal *seal, struct sc_err *err)
+/* A brief holder also has a record lock, from before it gets the lock until it closes the file. */
+static bool has_brief_holder(int fd)
 {
-	char path[PATH_MAX], text[32];
-	struct stat st;
-	int n;
+	struct flock whole = { .l_type = F_WRLCK };
+
+	return fcntl(fd, F_OFD_GETLK, &whole) == 0 && whole.l_type == F_RDLCK;
+}
+
+static int lock_file(struct sc_seal *seal, bool is_brief, struct sc_err *err)
+{
+	char path[PATH_MAX];
+	int fd;
 
 	sc_log_file(seal->log, path, LOCK_FILE);
-	seal->lock_fd = sc_log_open_file(seal->log, path, O_RDWR);
-	if (seal->lock_fd < 0)
+	fd = seal->lock_fd = sc_log_open_file(seal->log, path, O_RDWR);
+	if (fd < 0)
 		return sc_log_sys_err(err, sc_log_denied_or(SC_E_IO), "cannot open", "file", path);
-	while (flock(seal->lock_fd, LOCK_EX | LOCK_NB) < 0) {
+	if (is_brief)
+		(void)fcntl(fd, F_OFD_SETLK, &(struct flock){ .l_type = F_RDLCK });
+	for (int ms = 0;; ms++) {
+		const bool had_brief_holder = has_brief_holder(fd);
+
+		if (flock(fd, LOCK_EX | LOCK_NB) == 0)
+			return 0;
 		if (errno == EINTR)
 			continue;
-		if (errno == EWOULDBLOCK)
-			return busy(seal->lock_fd, seal->log->path, err);
-		return sc_log_sys_err(err, SC_E_IO, "cannot lock", "file", path);
+		if (errno != EWOULDBLOCK)
+			return sc_log_sys_err(err, SC_E_IO, "cannot lock", "file", path);
+		if (is_brief || ms >= BRIEF_MS || !(had_brief_holder || has_brief_holder(fd)))
+			return busy(fd, seal->log->path, err);
+		usleep(1000);
 	}
+}
+
+static int take_lock(struct sc_seal *seal, struct sc_err *err)
+{
+	char text[32];
+	struct stat st;
+	int n;
+	const int rc = lock_file(seal, false, err);
+
+	if (rc < 0)
+		return rc;
 	if (fstat(seal->lock_fd, &st) == 0 && st.st_size)
 		seal->report.previous_us = (int64_t)st.st_mtime * 1000000;
 	/* Only for the message of a refused seal. Truncating first would free the block: a slow call. */
@@ -258,6 +285,19 @@ int sc_seal_open(struct sc_log *log, bool dry, struct sc_seal **ret_seal, struct
 	}
 	*ret_seal = seal;
 	return 0;
+}
+
+struct sc_seal *sc_seal_hold_briefly(struct sc_log *log)
+{
+	struct sc_seal *seal = sc_calloc(1, sizeof(*seal));
+
+	if (!seal)
+		return NULL;
+	seal->log = log;
+	if (lock_file(seal, true, NULL) == 0)
+		return seal;
+	sc_seal_close(seal);
+	return NULL;
 }
 
 void sc_seal_close(struct sc_seal *seal)

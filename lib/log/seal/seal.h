@@ -28,6 +28,8 @@
  */
 struct sc_seal;
 int sc_seal_open(struct sc_log *log, bool dry, struct sc_seal **ret_seal, struct sc_err *err);
+/* Only the lock, or NULL, to update a record. A sealer that starts meanwhile waits instead of failing. */
+struct sc_seal *sc_seal_hold_briefly(struct sc_log *log);
 void sc_seal_close(struct sc_seal *seal);
 
 enum sc_seal_act {
