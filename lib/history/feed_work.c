@@ -275,7 +275,7 @@ static int refresh(struct sc_feed_worker *worker, struct sc_feed_handle *handle,
 	/* "not found" is not remembered: the first upload may create the archive at any time */
 	if (rc == 0)
 		forget_failures(worker->pool, feed->place.url);
-	else if (rc != SC_E_NOMEM && rc != SC_E_NOLOG && !stopped(worker))
+	else if (rc != SC_E_NOMEM && !sc_store_is_not_found(rc) && !stopped(worker))
 		remember_failure(worker->pool, feed->place.url, err);
 	return rc;
 }
@@ -357,7 +357,7 @@ static int open_reader(struct sc_feed_worker *worker, struct sc_feed *feed, stru
 	struct sc_feed_handle *handle = handle_of(worker, feed);
 	int rc = handle ? refresh(worker, handle, feed, err) : sc_err_nomem(err, TRIED);
 
-	if (rc == SC_E_NOLOG && feed->optional && handle->history)
+	if (sc_store_is_not_found(rc) && feed->optional && handle->history)
 		rc = 0;
 	if (rc == 0)
 		rc = sc_history_share(handle->history, &feed->reader, err);

@@ -443,7 +443,7 @@ static int bypass_hole(struct sc_history *h, struct sc_err *why, struct sc_err *
 			return resume(h, err);
 	}
 	hint_archive(h);
-	if (rc == SC_E_NOLOG && awaits_first_upload(h))
+	if (sc_store_is_not_found(rc) && awaits_first_upload(h))
 		rc = 0;
 	if (rc < 0 && rc != SC_E_DATA)
 		return rc;

@@ -187,6 +187,11 @@ int sc_store_list(struct sc_store *store, const struct sc_store_listing *what, s
  * bucket's name occurs in the endpoint.
  */
 int sc_store_check_endpoint(struct sc_store *store, struct sc_err *err);
+/* For callers that can do without the object, for either reason. */
+static inline bool sc_store_is_not_found(int rc)
+{
+	return rc == SC_E_NOLOG || rc == SC_E_ENDPOINT;
+}
 
 /* One that is not there is no error. */
 int sc_store_delete(struct sc_store *store, const char *key, struct sc_err *err);

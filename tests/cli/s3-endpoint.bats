@@ -91,3 +91,15 @@ keeps_other_advice() {
 	sc-seal -q t --archive "$archive"
 	sc-log check t
 }
+
+@test "one run with that endpoint and another archive does not fail the check" {
+	blames_endpoint sc-seal t --archive s3://bucket/other
+	sc-log check t
+}
+
+@test "a server with that endpoint still serves a trimmed log that has never uploaded" {
+	seq 5 | sc-log append -q --create n
+	sc-log trim -q n --before 3
+	with_bucket serve server n --replay-archive --archive "$archive"
+	[[ $(sc-sub -q "$url/n" --start earliest --until-end --retry-for 1s --payload | xargs) == '3 4 5' ]]
+}
