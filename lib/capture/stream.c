@@ -51,6 +51,8 @@ void sc_feed_stream_opened(struct sc_feed_connection *c, const struct sc_client_
 		s->type[0] = '\0';
 }
 
+#define DOCUMENT_SHOWN 170 /* bytes; a server's own error often has its reason last */
+
 /* Returns 0, as there is no message. The output of --url-cmd is secret, and LINE may repeat it. */
 static int refuse(struct sc_feed_connection *c, const char *what, struct sc_span line)
 {
@@ -58,7 +60,7 @@ static int refuse(struct sc_feed_connection *c, const char *what, struct sc_span
 
 	sc_err_set(&s->no_feed, SC_E_PROTOCOL, TRIED, "the response %s", what);
 	s->is_document = s->held.len > 0;
-	line = sc_utf8_truncate(line, 100);
+	line = sc_utf8_truncate(line, s->is_document ? DOCUMENT_SHOWN : 100);
 	if (line.len && !c->o->url_command && sc_utf8_valid(line) && sc_http_text(line))
 		sc_peer_quote(&s->no_feed, " ('%.*s')", (int)line.len, line.data);
 	if (s->type[0]) {

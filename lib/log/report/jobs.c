@@ -288,12 +288,12 @@ bool sc_jobs_is_takeover(struct sc_last_run last, uint64_t finished, enum sc_run
 const char *sc_jobs_describe_takeover(const char *name, uint64_t left, uint64_t finished,
 				      enum sc_run_cursor cursor, char text[SC_JOBS_TAKEOVER_SIZE])
 {
-	char remedy[160] = "";
+	char remedy[200] = "";
 
 	if (cursor == SC_RUN_NEW_CURSOR && finished > left)
 		snprintf(remedy, sizeof(remedy),
 			 ": to get the skipped rows, run once with --from %" PRIu64 " --to %" PRIu64
-			 " instead of --name, --cursor and --start",
+			 " instead of --name, --cursor and any option that sets the start",
 			 left + 1, finished);
 	snprintf(text, SC_JOBS_TAKEOVER_SIZE,
 		 "consumer '%s' was left at offset %" PRIu64
