@@ -2,7 +2,7 @@
  * capture/progress.h: what an interrupted recovery has already done with the records of its file.
  *
  * The log's position in that source shows what was stored. What was set aside again is in the new side
- * file, where each reason ends with its origin: released programs accept no further member in a record.
+ * file, where each reason ends with its origin, because a record has no member for it.
  *
  * Units     a record is numbered by its line; a row has its offset in the source.
  * Errors    those of opening the log; SC_E_IO, SC_E_NOMEM. SC_E_DATA: stored rows are unreadable.

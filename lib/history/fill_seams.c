@@ -6,7 +6,7 @@
 #include "log/report/outages.h"
 #include "log/report/status.h"
 
-#define OPENING_US 10000000 /* the outages of earlier releases end with the first channel */
+#define OPENING_US 10000000 /* a stored outage can end with the first channel */
 #define STRETCH_ROWS_MIN 8  /* fewer may have no anchor */
 
 static struct sc_fill_seam seam_of(const struct sc_outage *o)

@@ -43,7 +43,7 @@ static int add_sort(struct sc_iceberg_state *s, const struct sc_iceberg_sort *so
 	return rc;
 }
 
-/* A release that does not know inferred columns would take them for a missing "msg". */
+/* Inferred columns have their own format, since such a table has no "msg". */
 static void set_inferred(struct sc_iceberg_state *s, struct sc_span inferred)
 {
 	s->inferred = inferred;

@@ -228,7 +228,7 @@ static int put_overflow(struct projection *p, const struct sc_schema *schema,
 	return rc < 0 ? rc : sc_bytes_putc(p->out, '}');
 }
 
-/* Released programs read only the strict spelling. */
+/* Stored rows have only the strict spelling of a time. */
 static int put_time(struct projection *p, struct sc_span text)
 {
 	char plain[SC_TIME_SPELLING_MAX], buffer[SC_TIME_SPELLING_MAX];

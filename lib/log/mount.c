@@ -31,7 +31,7 @@ static struct look take_look(const struct sc_log *log)
 	return look;
 }
 
-/* Where appends are refused, such a record is only what a reader of an earlier release has left. */
+/* Where appends are refused, a stored record of this mount can only be a reader's. */
 static bool is_of_writers_here(const struct sc_log *log, const struct sc_record *record)
 {
 	return sc_record_is_of_this_mount(log, record) &&

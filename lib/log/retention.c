@@ -73,7 +73,7 @@ bool sc_retention_supersedes(const struct sc_retention *theirs, int64_t theirs_u
 			     const struct sc_retention *ours, int64_t ours_us)
 {
 	bool ever_recorded = theirs_us || !sc_retention_is_empty(theirs);
-	bool is_unordered = !ours_us || ours_us == theirs_us; /* releases write no stamp */
+	bool is_unordered = !ours_us || ours_us == theirs_us; /* stored limits can lack a stamp */
 
 	if (is_unordered && sc_retention_keeps_all_of(ours, theirs))
 		return false;

@@ -23,13 +23,13 @@
 #define SEGMENTS_SUM_KEY SC_SPAN("segments sum")
 #define HASH_KEY_SIZE (1 + sizeof(uint64_t))
 /*
- * A note is kept among the sources, where released programs skip it for its size. Its key is a NUL
+ * A note is kept among the sources, and differs from them in size. Its key is a NUL
  * and its name, and its entry is `last` and its value.
  */
 #define NOTE_ENTRY_MAX (sizeof(uint64_t) + SC_NOTE_MAX)
 
 struct sum {
-	uint64_t change; /* of the state that it is valid for: older programs do not update it */
+	uint64_t change; /* of the state that it is valid for; a stored sum can be outdated */
 	uint64_t value;
 };
 

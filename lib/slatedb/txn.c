@@ -146,7 +146,7 @@ int sc_slate_commit(struct sc_slate_txn *txn, struct sc_slate_txn *ret_snapshot,
 	if (rc == 0)
 		rc = sc_ffi_await_buffer(&call, SC_FFI_CALL(dbtransaction, commit, txn->handle),
 					 &written);
-	/* An older release writes no CLOCK_KEY, so the open may not have noticed. */
+	/* A database can lack CLOCK_KEY, so the open may not have noticed. */
 	if (rc == SC_E_TIMEOUT)
 		sc_err_next(&cause, "check that the clocks of all nodes agree, and that the bucket "
 				    "is reachable");

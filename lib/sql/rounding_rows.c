@@ -116,6 +116,6 @@ bool sc_rounding_changes_values(const struct sc_rounding *r, const struct sc_sch
 		return false;
 	if (column->type == SC_COL_DOUBLE || sc_column_has_quoted_fractions(column))
 		return true;
-	/* The table of an earlier release records only that they are numbers. */
+	/* A stored table may record only that they are numbers. */
 	return log && !s.values && column->strings == SC_STRINGS_NUMBERS;
 }

@@ -223,7 +223,7 @@ static int adopt_acceptance(struct sc_archive *archive, struct sc_archive_item i
 
 	if (!sc_ranges_overlap(accepted, item.first, item.last + 1))
 		return 0;
-	/* This object has proved intact, so its damage is new. An earlier release recorded a hole whole. */
+	/* This object has proved intact, so its damage is new. A stored loss can span a whole hole. */
 	if (sc_ranges_reach(&damage->rest[SC_RETAIN_LOCAL], item.first) > item.last)
 		return 0;
 	rc = sc_ranges_add_all(&settled, accepted, err);

@@ -209,7 +209,7 @@ int sc_archive_verify_settings(struct sc_archiver *archiver, struct sc_err *err)
 		differs = copied < 0 ||
 			  !sc_span_equal(sc_bytes_span(&main.text), sc_bytes_span(&copy.text));
 	}
-	/* An intact copy that differs is out of date: a released program writes only log.json. */
+	/* An intact copy can differ, and log.json then decides. */
 	if (copied == SC_E_DATA || copied == SC_E_NOLOG)
 		sc_archive_note_bad(archive, SC_FILE_LOG_COPY, &why);
 	differs &= !archive->dry;

@@ -30,7 +30,7 @@ void sc_meta_put_tuple(struct sc_jsonw *w, const uint64_t *numbers, size_t count
  * members may follow it. */
 void sc_meta_put_checksum(struct sc_jsonw *w, const struct sc_bytes *out);
 bool sc_meta_has_checksum(const struct sc_json *root);
-/* False if ROOT, scanned from TEXT, has a checksum that does not match. Released programs wrote none. */
+/* False if ROOT, scanned from TEXT, has a checksum that does not match. A stored file can have none. */
 bool sc_meta_is_intact(struct sc_span text, const struct sc_json *root);
 
 #endif

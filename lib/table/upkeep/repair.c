@@ -119,7 +119,7 @@ static int replace(struct sc_upkeep *u, struct sc_upkeep_side *side, struct sc_i
 	return rc;
 }
 
-/* Released programs could convert across lost rows. A file whose rows cannot be counted is kept. */
+/* A stored file can span lost rows. A file whose rows cannot be counted is kept. */
 static int count_rows(struct sc_upkeep *u, struct sc_upkeep_side *side, size_t index,
 		      struct sc_err *err)
 {
