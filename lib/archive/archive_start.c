@@ -36,6 +36,16 @@ static bool is_whole(const struct sc_archive *archive, size_t i)
 	return !archive->items[i].unseen && archive->items[i].first >= archive->epoch.floor;
 }
 
+uint64_t sc_archive_gap_start(const struct sc_archive *archive, uint64_t offset)
+{
+	const struct sc_archive_epoch *epoch = &archive->epoch;
+
+	for (size_t i = 0; i < epoch->burn_count; i++)
+		if (epoch->burns[i].first <= offset && offset < epoch->burns[i].next)
+			return epoch->burns[i].first;
+	return offset;
+}
+
 struct sc_offsets sc_archive_lost_start(const struct sc_archive *archive)
 {
 	const struct sc_archive_epoch *epoch = &archive->epoch;

@@ -46,6 +46,7 @@ int sc_lookup_log(struct sc_log *log, const struct sc_target *target, struct sc_
 	if (rc < 0)
 		return rc;
 	l.end = state.next_offset > l.start ? state.next_offset : l.start;
+	l.seek.log_start = l.start;
 	*ret_lookup = l;
 	return 0;
 }

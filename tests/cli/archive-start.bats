@@ -164,9 +164,11 @@ prints() { # FIRST LAST ARGUMENT...
 	prints 9 10 t --from 9
 	serve server t
 	for option in "--since=$since" --last=4; do
-		run -0 sc-sub "$url/t" --catch-up --until-end "$option"
-		[[ $output == *'rows before offset 9 were removed and may match'* ]]
+		run -79 sc-sub "$url/t" --catch-up --until-end "$option"
+		[[ $output == *'6 to 8'*'--from 9'* ]]
 	done
+	run -0 --separate-stderr sc-sub "$url/t" --catch-up --until-end --from 9 --payload
+	equal "$output" "$(seq 9 10)"
 }
 
 @test "every reader warns once if removed rows may match --since or --last" {
