@@ -273,6 +273,32 @@ ship_between_segments() {
 	for place in t A/t; do equal "$(sc-catchup $place --payload)" "$(seq 6 15)"; done
 }
 
+@test "shipped rows within the size limit outlive the segment before them, although lost rows follow" {
+	add 1 1000
+	for first in 1001 1006; do
+		seq $first $((first + 4)) | sc-log append -q t
+		sc-seal t --archive A --ship
+	done
+	rm -r t
+	sc-log restore -q t --archive A
+	sc-log trim t --before "$(sc-log info t --json | jq .next)"
+	add 1011 1015
+	rm A/t/journal/*1006-*
+	sc-seal t --archive A --accept-loss
+	fits=$(cat A/t/journal/*1001-* A/t/sealed/*.zst | wc -c)
+	fits=$((fits - $(wc -c <"$(segment A/t 1)")))
+	run -0 sc-seal t --archive A --keep-archive "$((fits - 1))B" --dry-run
+	[[ $output == *'would remove shipped rows 1001-1005'* ]]
+	sc-seal t --archive A --keep-archive "${fits}B"
+	sc-log check t
+	run -65 --separate-stderr sc-catchup A/t --payload
+	equal "$output" "$(seq 1001 1005)"
+	[[ $stderr == *'this loss was accepted'*'--from '* ]]
+	equal "$(sc-catchup A/t --payload --from "${stderr##* }")" "$(seq 1011 1015)"
+	add 1016 1020 --keep-archive 1B
+	equal "$(sc-catchup A/t --payload)" "$(seq 1016 1020)"
+}
+
 @test "a dry run and -v name the shipped rows that expire" {
 	ship_between_segments
 	for limit in 1B 1h; do

@@ -74,13 +74,12 @@ static uint64_t floor_after(const struct sc_archive *archive, size_t drop)
 /*
  * Lowers FLOOR below the pieces within the limits that lie between the DROP expired items and the next.
  * They are last copies, and go with that segment. Rows from SINCE on are within the age limit.
- * A size limit keeps no piece before lost rows, at which every replay from the start would stop.
  */
 static uint64_t keep_pieces(struct sc_archive *archive, const struct sc_keep *keep,
 			    int64_t since_us, size_t drop, uint64_t floor)
 {
 	const uint64_t first = archive->items[drop - 1].last + 1, end = archive->items[drop].first;
-	uint64_t bytes = 0, next = end, offset;
+	uint64_t bytes = 0, offset;
 	struct sc_err ignored;
 
 	if (first >= end)
@@ -89,18 +88,16 @@ static uint64_t keep_pieces(struct sc_archive *archive, const struct sc_keep *ke
 		bytes += archive->items[i].bytes;
 	for (size_t i = archive->ships.count; i-- > 0 && archive->ships.items[i].last >= first;) {
 		struct sc_archive_item *piece = &archive->ships.items[i];
-		const bool is_cut_off = sc_archive_past(&archive->epoch, piece->last + 1) < next;
 
 		if (piece->first >= end)
 			continue;
 		bytes += piece->bytes;
-		if (keep->bytes && (bytes > keep->bytes || is_cut_off))
+		if (keep->bytes && bytes > keep->bytes)
 			break;
 		if (keep->age_us &&
 		    sc_archive_time_in_piece(archive, piece, since_us, &offset, &ignored) == 0)
 			break;
-		next = piece->first;
-		floor = MIN(floor, MAX(next, first));
+		floor = MIN(floor, MAX(piece->first, first));
 	}
 	return floor;
 }
