@@ -64,3 +64,11 @@ each_printer() {
 	run -74 append
 	[[ $output == *'incomplete line'* && $(sed -n 2p out) == '[1,1]' && -z $(tail -c 1 out) ]]
 }
+
+@test "a job that prints no whole lines continues its file without a newline, warning or refusal" {
+	for _ in 1 2 3; do
+		run -0 appending sc-log read t --cursor c --start earliest --count 1 --exec 'cat >/dev/null; printf "a\nb"'
+		[[ -z $output ]]
+	done
+	same out <(printf 'a\nba\nba\nb')
+}
