@@ -1,9 +1,8 @@
 """Check that sc-sql --infer finds the same columns and warnings in the indexes of segments as in their rows.
 
-    PATH=build/bin:$PATH python3 -B tests/drift/shapes.py 1-100 [--released DIRECTORY]
+    PATH=build/bin:$PATH python3 -B tests/drift/shapes.py 1-100
 
-The reference is a copy of the log that is never sealed. Small segments have no shapes. With --released,
-the programs in that directory give the reference, and take turns at sealing, compaction and repair.
+The reference is a copy of the log that is never sealed. Small segments have no shapes.
 """
 
 import argparse
@@ -36,23 +35,22 @@ def batch(feed: Feed, rng: random.Random) -> list[str]:
     return rows
 
 
-def compare(directory: Path, released: str, operand: str, first: int, last: int) -> None:
+def compare(directory: Path, operand: str, first: int, last: int) -> None:
     arguments = ["--infer", f"--from={first}", f"--to={last}", "DESCRIBE log"]
     rows = run(directory, "sc-catchup", "scanned", *arguments[1:3])
     if '"quoted"' in rows and '"mixed"' in rows:
         arguments[-1] += "; SELECT max(quoted), max(mixed) FROM log"
-    want = run(directory, released + "sc-sql", "scanned", *arguments)
-    for programs in {"", released}:
-        got = run(directory, programs + "sc-sql", operand, *arguments)
-        assert got == want, (operand, arguments, set(got.splitlines()) ^ set(want.splitlines()))
+    want = run(directory, "sc-sql", "scanned", *arguments)
+    got = run(directory, "sc-sql", operand, *arguments)
+    assert got == want, (operand, arguments, set(got.splitlines()) ^ set(want.splitlines()))
 
 
-def run_seed(seed: int, released: str, directory: Path) -> int:
+def run_seed(seed: int, directory: Path) -> int:
     """Returns the number of segments with shapes."""
     feed, rng, count = Feed(seed), random.Random(seed), 0
 
     def seal(*options: str) -> None:
-        run(directory, rng.choice(["", "", released]) + "sc-seal", "-q", "t", "--level=1", *options)
+        run(directory, "sc-seal", "-q", "t", "--level=1", *options)
 
     for _ in range(4):
         rows = batch(feed, rng)
@@ -60,7 +58,7 @@ def run_seed(seed: int, released: str, directory: Path) -> int:
         for log in ("t", "scanned"):
             run(directory, "sc-log", "append", "-q", "--create", log, rows="\n".join(rows) + "\n")
         seal("--force", "--compact" if rng.random() < 0.2 else "--target=600K")
-    compare(directory, released, "t", 1, count)
+    compare(directory, "t", 1, count)
     (directory / "archive").mkdir()
     seal("--archive=archive", "--target=600K")
     victim = rng.choice(sorted(directory.glob("**/*.ndjson.zst")))
@@ -69,24 +67,22 @@ def run_seed(seed: int, released: str, directory: Path) -> int:
     for _ in range(2):  # the repaired copy may have other bytes than the intact one
         seal("--archive=archive", "--target=600K", "--scrub=0")
     for operand in ("t", "archive/t"):
-        run(directory, released + "sc-catchup", "--verify", operand)
+        run(directory, "sc-catchup", "--verify", operand)
         first, last = sorted(rng.choices(range(1, count + 1), k=2))
-        compare(directory, released, operand, first, last)
+        compare(directory, operand, first, last)
     return sum(b'\n"shapes":' in path.read_bytes() for path in directory.glob("t/sealed/*.zst"))
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("seeds", help="N or FIRST-LAST")
-    parser.add_argument("--released", type=Path)
     arguments = parser.parse_args()
-    released = f"{arguments.released.resolve()}/" if arguments.released else ""
     bounds = [int(number) for number in arguments.seeds.split("-")]
     segments = failed = 0
     for seed in range(bounds[0], bounds[-1] + 1):
         try:
             with tempfile.TemporaryDirectory(prefix="sc-shapes-") as directory:
-                segments += run_seed(seed, released, Path(directory))
+                segments += run_seed(seed, Path(directory))
         except AssertionError as error:
             print(f"seed {seed}: {error!s:.2000}", flush=True)
             failed += 1

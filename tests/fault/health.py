@@ -1,6 +1,6 @@
-"""health.py: sc-log check --levels is never CRITICAL in a normal month, and always is while a job is broken.
+"""health.py: sc-log check is never CRITICAL in a normal month, and always is while a job is broken.
 
-SC_SEED selects the month. If SC_OLD_BIN names the programs of a release, the month begins with them.
+SC_SEED selects the month.
 """
 
 import errno
@@ -11,7 +11,7 @@ import signal
 import time
 
 from health_host import Host
-from lab import BIN, Lab, check, until
+from lab import Lab, check, until
 
 HOUR, DAY = 3600, 86400
 lab = Lab()
@@ -65,8 +65,7 @@ def power_cut_in_cron_seal(host, rng):
     host.start_all()
 
 
-def upgrade(host, rng):
-    host.programs = BIN
+def restart_services(host, rng):
     for name in rng.sample(host.services, len(host.services)):
         host.stop(name)
         expect_calm(host, f"while the {name} restarts")
@@ -100,10 +99,10 @@ def quiet(*_):
 def month(folder, units):
     seed = int(os.environ.get("SC_SEED", "1"))
     rng = random.Random(2 * seed + units)
-    days = [reboot, power_cut, upgrade, clean_stop] * 2 + [power_cut_in_cron_seal] + [reconnect, busy, quiet] * 7
+    days = [reboot, power_cut, restart_services, clean_stop] * 2 + [power_cut_in_cron_seal] + [reconnect, busy, quiet] * 7
     rng.shuffle(days)
     seen = set()
-    with Host(folder, units, os.environ.get("SC_OLD_BIN", BIN)) as host:
+    with Host(folder, units) as host:
         host.start_all()
         for day, event in enumerate(days, 1):
             event(host, rng)

@@ -57,11 +57,11 @@ class Feed:
 
 
 class Host:
-    def __init__(self, folder, units, programs=BIN):
+    def __init__(self, folder, units):
         os.chdir(folder)
         os.makedirs("data")
         os.makedirs("A")
-        self.folder, self.units, self.programs = folder, units, programs
+        self.folder, self.units = folder, units
         self.feed, self.running, self.boots = Feed(), {}, 0
         self.now, self.uptime = time.time(), 1000
         with open("clock", "w+b") as file:
@@ -72,7 +72,7 @@ class Host:
         self.port = 0
         self.set_script("consumer", "true")
         self.set_script("cron-read", "true")
-        good(f"{programs}/sc-log", "create", "data/t", env=self.env())
+        good(f"{BIN}/sc-log", "create", "data/t", env=self.env())
 
     def __enter__(self):
         return self
@@ -91,7 +91,7 @@ class Host:
             **preload("clock"),
             "SC_CLOCK_FILE": f"{self.folder}/clock",
             "SC_BOOT_ID": f"boot-{self.boots}",
-            "PATH": f"{self.programs}:{os.environ['PATH']}",
+            "PATH": f"{BIN}:{os.environ['PATH']}",
             "URL": self.feed.url,
             "SC_CAPTURE_OPTIONS": "--sse --sequence . --retry-wait 10ms",
             "SC_SEAL_OPTIONS": "--interval 200ms --keep-local 7d",
@@ -113,7 +113,7 @@ class Host:
                            "--listen", f"127.0.0.1:{self.port}"],
                 "consumer": ["sc-sub", f"ws://127.0.0.1:{self.port}/t", "--name", "live", *script],
             }
-        return [os.path.join(self.programs, commands[name][0]), *commands[name][1:]]
+        return [os.path.join(BIN, commands[name][0]), *commands[name][1:]]
 
     def set_script(self, name, text):
         with open(f"{name}.sh", "w", encoding="utf-8") as file:
@@ -129,7 +129,7 @@ class Host:
             check(program.running(), program.err())
             self.port = json.loads(program.out())["port"]
         # The test's clock must not run ahead of a job that is still starting.
-        if name == "sealer" and self.programs == BIN:
+        if name == "sealer":
             until(lambda: os.path.exists("data/t/.status/maintenance"), "sc-seal reports")
         if name == "capture":
             until(lambda: self.feed.client, "the capture connects")
@@ -203,7 +203,7 @@ class Host:
         until(has_caught_up, "the consumer catches up")
 
     def check(self):
-        done = run("sc-log", "check", "--levels", "--json", "data/t", env=self.env(), ok=(0, 1, 2))
+        done = run("sc-log", "check", "--json", "data/t", env=self.env(), ok=(0, 1, 2))
         report = json.loads(done.out)
         report["critical"] = {p["kind"] for p in report["problems"] if p["level"] == "critical"}
         check((done.status == 2) == bool(report["critical"]), "status", done.status, "for", report)

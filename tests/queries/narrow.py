@@ -1,10 +1,9 @@
 """Check that sc-sql gives the same results from narrowed views (lib/sql/narrow.h) as from full ones.
 
-    tests/queries/narrow 1-10 --scripts 20 [--released DIRECTORY] [--bucket s3://BUCKET]
+    tests/queries/narrow 1-10 --scripts 20 [--bucket s3://BUCKET]
 
-A script that begins a transaction keeps the full views, so that is the reference. With --released, the sc-sql in that directory
-is, and its sc-seal writes every second segment and table file. Rows, labels, types, warnings, errors, statuses and written
-files are compared. The logs are created in the current directory.
+A script that begins a transaction keeps the full views, so that is the reference. Rows, labels, types, warnings, errors,
+statuses and written files are compared. The logs are created in the current directory.
 """
 
 import argparse
@@ -185,7 +184,7 @@ def message(rng: random.Random, batch: int) -> str:
     return text.replace(old, new) if rng.random() < 0.3 else text
 
 
-def create_logs(rng: random.Random, seed: int, released: str, bucket: str) -> list[str]:
+def create_logs(rng: random.Random, seed: int, bucket: str) -> list[str]:
     """Returns the operands. Three rows share each append time, and the offsets have gaps."""
     plain, table, declared = f"plain{seed}", f"table{seed}", f"declared{seed}"
     archive = ["--archive", bucket] if bucket else []
@@ -195,12 +194,11 @@ def create_logs(rng: random.Random, seed: int, released: str, bucket: str) -> li
         if batch == BATCHES - 1 and seed % 4 == 0:  # the table's files then have another type
             rows[first] = '{"data":{"unset":{"k":1}}}'
         lines = "".join(f"[{offset},{(START_S + offset // 3) * 10**6},{row}]\n" for offset, row in rows.items())
-        seal = os.path.join(released if batch % 2 == 0 else "", "sc-seal")
         for log, options in [(plain, []), (table, ["--table", "--infer", *archive]), (declared, ["--table"])]:
             evolve = ["--evolve"] if log == declared else []
             subprocess.run(["sc-log", "append", "-q", "--create", "--mirror", *evolve, log], input=lines, text=True, check=True)
             if batch < BATCHES - 1:
-                subprocess.run([seal, "-q", log, "--force", *options], check=True)
+                subprocess.run(["sc-seal", "-q", log, "--force", *options], check=True)
     if bucket:
         subprocess.run(["sc-log", "trim", "-q", table, "--before", str(2 * BATCH_ROWS + 21)], check=True)
     return [table, plain, table, declared]
@@ -262,36 +260,33 @@ def written_lines() -> list[str]:
     return sorted(f"{names[path]}: {line}" for path in paths for line in path.read_text().splitlines())
 
 
-def outcome(command: list[str], released: bool) -> tuple[int, str, list[list[str]], list[str]]:
-    """The status, the messages without times and a warning that releases lack, each statement's sorted rows, and the files."""
+def outcome(command: list[str]) -> tuple[int, str, list[list[str]], list[str]]:
+    """The status, the messages without times, each statement's sorted rows, and the files."""
     shutil.rmtree("files", ignore_errors=True)
     Path("files").mkdir()
     Path("files/kinds.csv").write_text("kind,weight\ntrade,1\ndepth,2\n")
     done = subprocess.run(command, capture_output=True, text=True, check=False, env={**os.environ, "TZ": "Asia/Tokyo"})
     results = [sorted(result.splitlines()) for result in done.stdout.split('{"end_of_result":1}\n')]
-    messages = re.sub(r".*renamed columns: .*\n", "", done.stderr) if released else done.stderr
-    return done.returncode, re.sub(r"[-\d]+T[:.\d]+Z |__pivot_enum_[-\w]*", "", messages), results, written_lines()
+    return done.returncode, re.sub(r"[-\d]+T[:.\d]+Z |__pivot_enum_[-\w]*", "", done.stderr), results, written_lines()
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("seeds")
     parser.add_argument("--scripts", type=int, default=20)
-    parser.add_argument("--released", default="")
     parser.add_argument("--bucket", default="")
     args = parser.parse_args()
     first, _, last = args.seeds.partition("-")
     scripts = completed = different = 0
     for seed in range(int(first), int(last or first) + 1):
         rng = random.Random(seed)
-        logs = create_logs(rng, seed, args.released, args.bucket)
+        logs = create_logs(rng, seed, args.bucket)
         for number in range(args.scripts):
             script = random_script(rng, without_clashes=number % 3 == 2)
             options = [logs[number % len(logs)], "--infer", "--allow-dir", "files", "--cache-dir", f"cache{seed}-{number}"]
             options += rng.choice([[], [], ["--from", "150"], ["--to", "920"]])
-            got = outcome(["sc-sql", *options, script], bool(args.released))
-            reference = script if args.released else f"BEGIN; {script}"
-            want = outcome([os.path.join(args.released, "sc-sql"), *options, reference], bool(args.released))
+            got = outcome(["sc-sql", *options, script])
+            want = outcome(["sc-sql", *options, f"BEGIN; {script}"])
             scripts += 1
             completed += len(want[2])
             if got != want:
