@@ -183,6 +183,7 @@ def audit_check(world: World, log: Log) -> None:
     local, found = world.local(log), causes.of_own_archive(world, log)
     result = world.shell.query(f"sc-log check {log.path}")
     report = json.loads(result.lines[0]) if result.lines else {}
+    behind, hole = findings.take_warning(report, "max-unarchived"), findings.take_warning(report, "lost")
     failed = result.status != 0 and set(report.get("failed", ["all"])) - {"max-lag", "disk"}  # no follower runs between steps
     said = f"sc-log check {log.path} says '{report.get('message', result)}'"
 
@@ -227,6 +228,7 @@ def audit_check(world: World, log: Log) -> None:
         return
     if failed:
         world.fault("check-alarm", f"{said}, and the model finds nothing wrong")
+    findings.audit_hole(world, log, hole)
     shared = world.archive(local.shared_archive)  # replicas with different --archive each count the other's too
     unarchived = {row for row in local.rows & set(log.history) if not archive.covers(row) and row not in shared.rows}
     replaced = observes and local.epoch  # it counts the rows that it shipped until its next sc-seal
@@ -234,5 +236,8 @@ def audit_check(world: World, log: Log) -> None:
     unarchived -= findings.named_rows(log, said, "lost rows at ")  # it reports those as lost instead
     if observes and local.shared_epoch < archive.epoch:  # the store learns of a new archive when its owner leads
         unarchived = {row for row in unarchived if row.offset >= local.shared_end}
-    if log.archive and not replaced and report.get("unarchived_rows", 0) < len(unarchived):
+    if not log.archive or replaced:
+        unarchived = set()
+    if report.get("unarchived_rows", 0) < len(unarchived):
         world.fault("check-archive", f"{said}, but the rows {spans(unarchived)} are not archived")
+    findings.audit_behind(world, log, behind, unarchived)

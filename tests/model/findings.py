@@ -1,4 +1,4 @@
-"""What sc-log check and info must report about damaged and lost rows."""
+"""What sc-log check and info must report about damaged, lost and unarchived rows."""
 
 import json
 import os
@@ -7,7 +7,38 @@ import re
 import causes
 import files
 from shell import Result
-from state import Log, Row, World, spans
+from state import HOUR, Log, Row, World, spans
+
+BEHIND = 26 * HOUR  # the age of an unarchived row at which the check warns
+
+
+def take_warning(report: dict, kind: str) -> str:
+    """Remove the warning of that KIND from REPORT, so that it cannot pass for a failure that is due, and return its text."""
+    for i, name in enumerate(report.get("failed", [])):
+        if name == kind and report["problems"][i]["level"] == "warning":
+            del report["failed"][i]
+            return report["problems"].pop(i)["reason"]
+    return ""
+
+
+def audit_hole(world: World, log: Log, warning: str) -> None:
+    """The WARNING of a hole without a recorded cause names rows that the archive lacks."""
+    archive = world.archive(log.archive)
+    if warning and all(map(archive.covers, named_rows(log, warning))):
+        world.fault("check-alarm", f"sc-log check {log.path} says '{warning}', but the archive lacks no such row")
+
+
+def audit_behind(world: World, log: Log, warning: str, unarchived: set[Row]) -> None:
+    """The check gives its WARNING if any of the UNARCHIVED rows is old, and not if it has seen all old rows in the archive."""
+    local, archive = world.local(log), world.archive(log.archive)
+    old = {row for row in local.rows if world.shell.now - log.stamp(row) > BEHIND}
+    if not warning and old & unarchived:
+        world.fault("check-archive", f"sc-log check {log.path} does not warn that the rows {spans(old & unarchived)} are overdue")
+    seen = {row for row in log.archiving.confirmed if archive.covers(row)}
+    if log.store and not causes.owns_archive(world, log):  # the store learns what is archived only when the owner leads
+        seen = {row for row in seen if row.offset < local.shared_end}
+    if warning and not (log.archive and old - seen):
+        world.fault("check-alarm", f"sc-log check {log.path} says '{warning}', but no old row waits for an archive")
 
 
 def named_rows(log: Log, text: str, prefix: str = "") -> set[Row]:

@@ -179,7 +179,7 @@ def fail_and_retire(world: World, log: Log) -> None:
     job = f"sc-log read {log.path} --name trial --exec false"
     world.shell.note(job)
     has_failed = world.shell.query(job).status != 0
-    report = json.loads(world.shell.query(f"sc-log check {log.path} --levels").lines[0])
+    report = json.loads(world.shell.query(f"sc-log check {log.path}").lines[0])
     is_critical = any(p["kind"] == "consumer" and p["level"] == "critical" for p in report.get("problems", []))
     if "problems" in report and is_critical != has_failed:
         world.fault("silent" if has_failed else "check-alarm", f"after {job}, sc-log check says '{report['message']}'")
