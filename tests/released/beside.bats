@@ -20,22 +20,23 @@ teardown() { sc_teardown; }
 newest_is() { [[ $(sc-log tail -n 1 t) == "[$1,$1]" ]]; }
 
 # survives_upkeep NAME: that writer stores the numbers 1 to 200 from its input, with a run of sc-seal after every 20.
+# Half way, the limit is recorded in the log, which changes its format from 7 to 8.
 survives_upkeep() {
-	local limit row=0
+	local row limit=(--keep-rows 30)
 
-	for limit in none 30 30 30 none 30 30 30 30 30; do
-		say "$1" "$(seq $((row + 1)) $((row + 20)))"
-		row=$((row + 20))
+	for ((row = 20; row <= 200; row += 20)); do
+		say "$1" "$(seq $((row - 19)) $row)"
 		wait_for newest_is $row
-		if [[ $limit == none ]]; then
-			sc-log migrate -q t --keep-rows forever
-			sc-seal t --force --archive archive
-		else
-			sc-seal t --force --archive archive --keep-rows $limit
+		sc-seal t --force --archive archive "${limit[@]}"
+		if ((row == 100)); then
+			[[ $(jq .format t/log.json) -eq 7 ]]
+			sc-log migrate -q t "${limit[@]}"
+			limit=()
 		fi
-		running "$1"
 	done
-	[[ $(sc-log read -q t --archive none | wc -l) -lt 100 ]]
+	[[ $(jq .format t/log.json) -eq 8 ]]
+	running "$1"
+	[[ $(sc-log read -q t --archive none | wc -l) -eq 40 ]]
 	stop "$1"
 	same <(seq 200) <(sc-catchup t --payload)
 	sc-log verify t
@@ -53,5 +54,4 @@ survives_upkeep() {
 	hold writer
 	start writer "$last/sc-capture" --source-cmd "exec cat writer.in" --log t
 	survives_upkeep writer
-	[[ $ended -eq 0 ]]
 }

@@ -45,7 +45,7 @@ teardown() { sc_teardown; }
 
 @test "a report with first_boot is read, and a new capture continues after its outage" {
 	has market/.status/capture first_boot
-	sc-log info market --json | jq -e '.capture != null'
+	sc-log info market --json | jq -e '.outages[-1].began == "2027-01-05T08:14:46.224077Z"'
 	sc-catchup market --outages | grep -v '^\[[0-9]' >before
 	sc-capture -q --source-cmd 'echo {\"n\":51}; exec sleep 600' --log market --count 1
 	sc-catchup market --outages | grep -v '^\[[0-9]' >after
