@@ -31,10 +31,10 @@
 struct sc_log;
 
 struct sc_log_settings {
-	struct sc_span schema;  /* text; empty = any JSON value */
-	uint64_t message_max;   /* 0 = SC_MESSAGE_STANDARD */
-	uint64_t journal_bytes; /* rotate at; 0 = 8 MiB */
-	bool force_network_fs;  /* not refused, only said */
+	struct sc_span schema;    /* text; empty = any JSON value */
+	uint64_t message_max;     /* 0 = SC_MESSAGE_STANDARD */
+	uint64_t journal_bytes;   /* rotate at; 0 = 8 MiB */
+	bool force_network_fs;    /* not refused, only said */
 	struct sc_retention retention;
 };
 int sc_log_create(const char *path, const struct sc_log_settings *settings, struct sc_err *err);
@@ -58,7 +58,7 @@ int sc_log_err(const struct sc_log *log, struct sc_err *err);
 bool sc_log_no_space(const struct sc_err *err); /* a disk or a quota is full */
 
 const char *sc_log_path(const struct sc_log *log);
-const char *sc_log_name(const struct sc_log *log); /* the folder's name: the stream's */
+const char *sc_log_name(const struct sc_log *log);       /* the folder's name: the stream's */
 const char *sc_log_stream_id(const struct sc_log *log);
 /*
  * The schema as this handle knows it, NULL without one; it lives until sc_log_reload says 1. Others
@@ -72,48 +72,45 @@ uint64_t sc_log_schema_from(const struct sc_log *log);
 int sc_log_reload(struct sc_log *log, struct sc_err *err);
 /* All that the log ever had, the last one in force; SCHEMA as published, empty: any JSON value. */
 int sc_log_schemas(struct sc_log *log,
-		   int (*each)(void *arg, uint64_t version, uint64_t from, struct sc_span schema),
-		   void *arg, struct sc_err *err);
+		   int (*each)(void *arg, uint64_t version, uint64_t from, struct sc_span schema), void *arg,
+		   struct sc_err *err);
 uint64_t sc_log_message_max(const struct sc_log *log);
 
 struct sc_log_state {
-	uint64_t first_offset; /* the first row that is still held; = next_offset when none is */
-	uint64_t last_offset;  /* of the last row held; 0 when none is */
-	uint64_t next_offset;  /* the frontier: what the next row will get */
-	uint64_t floor; /* rows below were given up; none was ever between it and first_offset */
-	uint64_t rows;  /* held */
-	uint64_t bytes; /* of lines, held */
-	uint64_t rows_before;      /* appended below first_offset, and not held any more */
-	int64_t first_us, last_us; /* append times of the first and last row held; 0 when none */
+	uint64_t first_offset;    /* the first row that is still held; = next_offset when none is */
+	uint64_t last_offset;     /* of the last row held; 0 when none is */
+	uint64_t next_offset;     /* the frontier: what the next row will get */
+	uint64_t floor;           /* rows below were given up; none was ever between it and first_offset */
+	uint64_t rows;            /* held */
+	uint64_t bytes;           /* of lines, held */
+	uint64_t rows_before;     /* appended below first_offset, and not held any more */
+	int64_t first_us, last_us;/* append times of the first and last row held; 0 when none */
 	uint64_t journals, segments;
-	uint64_t
-		sealed_next; /* rows below it are in segments (or are not held); 0 when nothing was ever sealed */
-	uint64_t sealed_rows,
-		sealed_bytes; /* in segments, also those below first_offset in its segment; bytes of lines */
-	uint64_t commit_seq;    /* rises with every commit */
-	uint64_t journal_first; /* the lowest offset that the journal in use can hold */
+	uint64_t sealed_next;     /* rows below it are in segments (or are not held); 0 when nothing was ever sealed */
+	uint64_t sealed_rows, sealed_bytes; /* in segments, also those below first_offset in its segment; bytes of lines */
+	uint64_t commit_seq;      /* rises with every commit */
+	uint64_t journal_first;   /* the lowest offset that the journal in use can hold */
 };
 /* As of now; waits for nobody. */
 int sc_log_state(struct sc_log *log, struct sc_log_state *ret_state, struct sc_err *err);
 
 /* A position between two rows. It is the same in every copy of a log. */
 struct sc_log_point {
-	uint64_t offset;      /* of the row after it; at the end, the next offset */
-	uint64_t rows, bytes; /* appended before it, deleted ones included */
-	int64_t time_us;      /* of the row after it; at the end, of the last row */
+	uint64_t offset;          /* of the row after it; at the end, the next offset */
+	uint64_t rows, bytes;     /* appended before it, deleted ones included */
+	int64_t time_us;          /* of the row after it; at the end, of the last row */
 };
 /*
  * 1 and the point before the first row held at or above OFFSET; 0 and the end of the log. A lost row
  * counts as held until reindex accepts the loss: SC_E_DATA if the point is between two such rows.
  */
-int sc_log_locate(struct sc_log *log, uint64_t offset, struct sc_log_point *ret_point,
-		  struct sc_err *err);
+int sc_log_locate(struct sc_log *log, uint64_t offset, struct sc_log_point *ret_point, struct sc_err *err);
 
 struct sc_log_usage {
-	uint64_t journal_bytes; /* files, with what is written ahead */
-	uint64_t segment_bytes; /* files */
+	uint64_t journal_bytes;   /* files, with what is written ahead */
+	uint64_t segment_bytes;   /* files */
 	uint64_t index_bytes;
-	uint64_t readers; /* slots of the index in use; 0 when this user cannot see them */
+	uint64_t readers;         /* slots of the index in use; 0 when this user cannot see them */
 };
 int sc_log_usage(struct sc_log *log, struct sc_log_usage *ret_usage, struct sc_err *err);
 
@@ -125,12 +122,11 @@ int sc_log_usage(struct sc_log *log, struct sc_log_usage *ret_usage, struct sc_e
 struct sc_log_rows {
 	struct sc_span text;
 	const uint32_t *lens;
-	const uint64_t *offsets; /* NULL = assign */
-	const int64_t *
-		times_us; /* append times; NULL, or 0 for a row, is now. One below the log's last is raised */
+	const uint64_t *offsets;  /* NULL = assign */
+	const int64_t *times_us;  /* append times; NULL, or 0 for a row, is now. One below the log's last is raised */
 	size_t count;
-	uint64_t if_next;      /* not 0: refuse (SC_E_REFUSED) unless the next offset is this */
-	struct sc_span source; /* named source to move in the same commit, or empty */
+	uint64_t if_next;         /* not 0: refuse (SC_E_REFUSED) unless the next offset is this */
+	struct sc_span source;    /* named source to move in the same commit, or empty */
 	/* With a source: each row's offset there, rising. Rows at or below the stored one are skipped. */
 	const uint64_t *source_offsets;
 	/*
@@ -143,20 +139,19 @@ struct sc_log_rows {
 	 * the last row, where numbers are left out; 0 = one number a row */
 	struct sc_span producer;
 	uint64_t producer_epoch, producer_seq, producer_last;
-	struct sc_span notes; /* from sc_ext_put_note; the commit sets their `last` */
-	bool late;            /* the rows are older than those before them; see SC_NOTE_LATE */
+	struct sc_span notes;     /* from sc_ext_put_note; the commit sets their `last` */
+	bool late;                /* the rows are older than those before them; see SC_NOTE_LATE */
 };
 struct sc_log_commit {
-	uint64_t first, last; /* offsets given */
-	int64_t appended_us;  /* of the last row */
-	uint64_t raised;      /* offset of the first row whose time in times_us was raised, or 0 */
-	size_t skipped;       /* leading rows that the source had delivered already */
-	bool duplicate; /* all rows were there, and nothing was appended; first/last are theirs, or 0 if unknown */
-	struct sc_span
-		lines; /* the [offset,msg]\n lines, as they are on disk; borrowed until the next append */
+	uint64_t first, last;     /* offsets given */
+	int64_t appended_us;      /* of the last row */
+	uint64_t raised;          /* offset of the first row whose time in times_us was raised, or 0 */
+	size_t skipped;           /* leading rows that the source had delivered already */
+	bool duplicate;           /* all rows were there, and nothing was appended; first/last are theirs, or 0 if unknown */
+	struct sc_span lines;     /* the [offset,msg]\n lines, as they are on disk; borrowed until the next append */
 };
-int sc_log_append(struct sc_log *log, const struct sc_log_rows *rows,
-		  struct sc_log_commit *ret_commit, struct sc_err *err);
+int sc_log_append(struct sc_log *log, const struct sc_log_rows *rows, struct sc_log_commit *ret_commit,
+		  struct sc_err *err);
 /*
  * Would sc_log_append find a producer's ROWS to be duplicates? 1 and their first offset, which is 0
  * if unknown. Only the count and the producer's members are used.
@@ -171,22 +166,19 @@ int sc_log_has_rows(struct sc_log *log, const struct sc_log_rows *rows, uint64_t
  * force. The handle's own view moves as by sc_log_reload.
  */
 struct sc_log_migration {
-	struct sc_span schema; /* text; may be empty if one of the next three is set */
-	uint64_t
-		message_max; /* not 0: raise the limit to this in the same step; SC_E_CONFIG if lower */
-	bool fix_times;      /* if the log is ahead of the clock, correct it (log/times.h) */
+	struct sc_span schema;    /* text; may be empty if one of the next three is set */
+	uint64_t message_max;     /* not 0: raise the limit to this in the same step; SC_E_CONFIG if lower */
+	bool fix_times;           /* if the log is ahead of the clock, correct it (log/times.h) */
 	struct sc_retention retention; /* a change; a retired log accepts it too */
-	int64_t archive_retention_us; /* that change gets a stamp above this one, which the archive has */
-	uint64_t if_version;          /* not 0: SC_E_STALE unless this schema is in force */
-	bool dry;                     /* only say what would be */
+	int64_t archive_retention_us;  /* that change gets a stamp above this one, which the archive has */
+	uint64_t if_version;      /* not 0: SC_E_STALE unless this schema is in force */
+	bool dry;                 /* only say what would be */
 	void *arg;
-	void (*change)(
-		void *arg,
-		const struct sc_schema_change *change); /* or NULL; as soon as it is decided */
+	void (*change)(void *arg, const struct sc_schema_change *change); /* or NULL; as soon as it is decided */
 };
 struct sc_log_migrated {
-	uint64_t version, from; /* in force now, or would be */
-	size_t changes;         /* 0: it was in force already */
+	uint64_t version, from;   /* in force now, or would be */
+	size_t changes;           /* 0: it was in force already */
 	bool limit_raised, times_fixed, retention_changed;
 	struct sc_retention retention; /* recorded now, or would be */
 };
@@ -199,7 +191,7 @@ int sc_log_migrate(struct sc_log *log, const struct sc_log_migration *migration,
  */
 struct sc_retirement {
 	int64_t at_us;
-	uint64_t end_offset; /* the next offset at that time; 0: the log is not retired */
+	uint64_t end_offset;      /* the next offset at that time; 0: the log is not retired */
 };
 /* As of the handle's last sc_log_open, sc_log_reload or sc_log_append. */
 struct sc_retirement sc_log_retirement(const struct sc_log *log);
@@ -223,7 +215,7 @@ int sc_log_check_replica(const struct sc_log *log, const char *tried, struct sc_
 
 /* 1 and the offset; 0 if the log knows no source of that name. */
 int sc_log_source(struct sc_log *log, struct sc_span name, uint64_t *ret_offset,
-		  struct sc_err *err);
+		struct sc_err *err);
 /* Each source in turn. */
 int sc_log_sources(struct sc_log *log, int (*each)(void *arg, struct sc_span name, uint64_t offset),
 		   void *arg, struct sc_err *err);
@@ -247,18 +239,18 @@ int sc_log_producer(struct sc_log *log, struct sc_span name, struct sc_log_produ
 
 /* A segment as the log knows it. */
 struct sc_sealed {
-	uint64_t first, last;               /* offsets of its rows; its name is made of them */
-	uint64_t next;                      /* the lowest offset that may follow it */
-	uint64_t rows, bytes;               /* of lines */
+	uint64_t first, last;     /* offsets of its rows; its name is made of them */
+	uint64_t next;            /* the lowest offset that may follow it */
+	uint64_t rows, bytes;     /* of lines */
 	uint64_t rows_before, bytes_before; /* appended to the log before its first row */
-	uint64_t file_bytes;                /* 0: not known, in a dry run */
+	uint64_t file_bytes;      /* 0: not known, in a dry run */
 	int64_t first_us, last_us;
-	uint64_t schema; /* a hash of it: the same for the same schema */
+	uint64_t schema;          /* a hash of it: the same for the same schema */
 };
 /* Those that the log holds at one moment, from the lowest. A result other than 0 ends it and is
  * returned. */
-int sc_log_segments(struct sc_log *log, int (*each)(void *arg, const struct sc_sealed *segment),
-		    void *arg, struct sc_err *err);
+int sc_log_segments(struct sc_log *log, int (*each)(void *arg, const struct sc_sealed *segment), void *arg,
+		    struct sc_err *err);
 /* The same as an array, which the caller frees. */
 int sc_log_list_segments(struct sc_log *log, struct sc_sealed **ret_items, size_t *ret_count,
 			 struct sc_err *err);
@@ -266,7 +258,7 @@ int sc_log_list_segments(struct sc_log *log, struct sc_sealed **ret_items, size_
 int sc_log_open_segment(const struct sc_log *log, const struct sc_sealed *segment, int *ret_fd,
 			uint64_t *ret_size, struct sc_err *err);
 void sc_log_segment_path(const struct sc_log *log, const struct sc_sealed *segment,
-			 char ret_path[PATH_MAX]);
+		char ret_path[PATH_MAX]);
 
 /* Rows below BEFORE are given up, from the lowest, whole journals at a time; rows at or above it
  * stay. The floor itself is exact: reads begin at BEFORE at once, also when its journal holds
@@ -287,17 +279,16 @@ int sc_log_refuse_skip(const struct sc_log *log, struct sc_err *err);
 
 struct sc_log_proof {
 	uint64_t rows, bytes, blocks, first, last; /* blocks: or frames of segments */
-	uint64_t segments, journals;               /* files that were read */
-	uint64_t orphans; /* files that belong to nothing (warned, not an error) */
-	char hash
-		[33]; /* 32 hex digits over the lines in order: the same for live, sealed and archived rows */
+	uint64_t segments, journals; /* files that were read */
+	uint64_t orphans;          /* files that belong to nothing (warned, not an error) */
+	char hash[33];             /* 32 hex digits over the lines in order: the same for live, sealed and archived rows */
 };
 /*
  * Reads everything (or the range) and checks checksums, chain, counters. SC_E_DATA names file,
  * position and last good offset.
  */
 int sc_log_verify(const char *path, uint64_t from, uint64_t to, struct sc_log_proof *ret_proof,
-		  struct sc_err *err);
+		struct sc_err *err);
 /* One line, as text or JSON; only the JSON has the count of orphans, and only with ORPHANS. */
 void sc_log_proof_write(FILE *out, const struct sc_log_proof *p, bool json, bool orphans);
 /*

@@ -22,7 +22,7 @@
 /* The local table or the archive's, and the segments that it mirrors. */
 struct sc_upkeep_side {
 	struct sc_archiver *archiver; /* the handle that has the next member */
-	struct sc_archive *archive;   /* NULL: the local one */
+	struct sc_archive *archive; /* NULL: the local one */
 	struct sc_store *store;
 	struct sc_iceberg_options options;
 	struct sc_iceberg *table;
@@ -33,8 +33,7 @@ struct sc_upkeep_side {
 	struct sc_err *repaired;
 	struct sc_err loss; /* the first rows that could not be converted */
 	struct sc_upkeep_range scrub;
-	struct sc_iceberg_file
-		*staged; /* while set, new files wait here for one commit; owns the stats */
+	struct sc_iceberg_file *staged; /* while set, new files wait here for one commit; owns the stats */
 	size_t staged_count;
 };
 
@@ -50,8 +49,7 @@ struct sc_upkeep {
 	struct sc_upkeep_side local, remote;
 };
 
-static inline void sc_upkeep_path(const struct sc_log *log, char ret_path[PATH_MAX],
-				  const char *name)
+static inline void sc_upkeep_path(const struct sc_log *log, char ret_path[PATH_MAX], const char *name)
 {
 	if (snprintf(ret_path, PATH_MAX, "%s/%s", sc_log_path(log), name) >= PATH_MAX)
 		ret_path[0] = '\0';
@@ -82,8 +80,7 @@ static inline int sc_upkeep_create(const struct sc_log *log, const char *path, i
 	return sc_owner_open(path, flags, 0666, model);
 }
 
-static inline int sc_upkeep_file_error(struct sc_err *err, const char *tried, const char *kind,
-				       const char *path)
+static inline int sc_upkeep_file_error(struct sc_err *err, const char *tried, const char *kind, const char *path)
 {
 	int code = errno == EACCES || errno == EPERM ? SC_E_NOAUTH : SC_E_IO;
 
@@ -97,8 +94,7 @@ static inline int sc_upkeep_file_error(struct sc_err *err, const char *tried, co
 int sc_upkeep_apply(const struct sc_upkeep_request *request, const char *path,
 		    struct sc_tables_settings *settings, struct sc_err *err);
 /* SC_E_USAGE for an invalid sort order, SC_E_CONFIG without DuckDB. */
-int sc_upkeep_check(const struct sc_upkeep_job *job, const struct sc_tables_settings *settings,
-		    struct sc_err *err);
+int sc_upkeep_check(const struct sc_upkeep_job *job, const struct sc_tables_settings *settings, struct sc_err *err);
 /* These set the members of GOAL that tell whether a table is current. */
 int sc_upkeep_local_goal(struct sc_log *log, uint64_t floor, uint64_t next,
 			 struct sc_tables_summary *goal, struct sc_err *err);
@@ -118,8 +114,8 @@ size_t sc_upkeep_file_at(const struct sc_iceberg_view *view, uint64_t offset);
 const char *sc_upkeep_place(const struct sc_upkeep *u, const struct sc_upkeep_side *side,
 			    const struct sc_iceberg_file *file);
 /* Converts the rows of OLD again. If they are offline or lost, OLD itself is read if that is possible. */
-int sc_upkeep_renew(struct sc_upkeep *u, struct sc_upkeep_side *side,
-		    const struct sc_iceberg_file *old, struct sc_err *err);
+int sc_upkeep_renew(struct sc_upkeep *u, struct sc_upkeep_side *side, const struct sc_iceberg_file *old,
+		    struct sc_err *err);
 /* Whether file INDEX of VIEW has expired, has rows that a restore gave up, or has times that were
  * corrected. CURRENT is the result of sc_upkeep_current_files. */
 bool sc_upkeep_is_obsolete(const struct sc_upkeep *u, const struct sc_upkeep_side *side,
@@ -136,16 +132,14 @@ size_t sc_upkeep_merge_count(const struct sc_iceberg_file *files, size_t count);
  */
 int sc_upkeep_release(const struct sc_upkeep *u, struct sc_upkeep_side *side, struct sc_err *err);
 /* Widens the local GOAL to lost rows at either end, from FLOOR on, until their loss is accepted. */
-int sc_upkeep_keep_lost(struct sc_log *log, uint64_t floor, struct sc_tables_summary *goal,
-			struct sc_err *err);
+int sc_upkeep_keep_lost(struct sc_log *log, uint64_t floor, struct sc_tables_summary *goal, struct sc_err *err);
 
 /* inferred.c */
 /*
  * Replaces u->columns by inferred ones that suit all rows of both tables. Unless *REMOTE is an error, the
  * archive's table is included; its failure is left in *REMOTE and REMOTE_ERR.
  */
-int sc_upkeep_infer(struct sc_upkeep *u, int *remote, struct sc_err *remote_err,
-		    struct sc_err *err);
+int sc_upkeep_infer(struct sc_upkeep *u, int *remote, struct sc_err *remote_err, struct sc_err *err);
 /* Whether the local table has inferred columns. A stored table.json can lack the setting. */
 bool sc_upkeep_was_inferred(const struct sc_upkeep *u);
 
@@ -154,15 +148,14 @@ bool sc_upkeep_was_inferred(const struct sc_upkeep *u);
  * As sc_tables_record_read, but the local table's settings replace a missing or damaged record, which
  * *DAMAGE then describes. Otherwise its code is 0.
  */
-int sc_upkeep_read_record(const struct sc_log *log, struct sc_tables_record *record,
-			  struct sc_err *damage, struct sc_err *err);
+int sc_upkeep_read_record(const struct sc_log *log, struct sc_tables_record *record, struct sc_err *damage,
+			  struct sc_err *err);
 /* Whether the metadata is to be read, or with FILE, that data file. */
 bool sc_upkeep_verifies(const struct sc_upkeep *u, const struct sc_upkeep_side *side,
 			const struct sc_iceberg_file *file);
 /* Recreates the data files that are damaged or lack rows, and those that have no checksum. */
 int sc_upkeep_repair_files(struct sc_upkeep *u, struct sc_upkeep_side *side, struct sc_err *err);
 /* Reports the repair of DAMAGE in the rows FIRST to LAST, which are 0 for metadata. */
-void sc_upkeep_repaired(struct sc_upkeep_side *side, const struct sc_err *damage, uint64_t first,
-			uint64_t last);
+void sc_upkeep_repaired(struct sc_upkeep_side *side, const struct sc_err *damage, uint64_t first, uint64_t last);
 
 #endif
