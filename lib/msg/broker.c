@@ -13,7 +13,6 @@ void sc_broker_options_init(struct sc_broker_options *o)
 		.queue_size = 100000,
 		.memory_max = (uint64_t)512 << 20,
 		.order = SC_MSG_DOCUMENT,
-		.denial = "this needs an admin token",
 		.channels_max = 10000,
 		.endpoints_max = 10000,
 		.subscriptions_max = 1000,

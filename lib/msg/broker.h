@@ -36,7 +36,6 @@ struct sc_broker_options {
 	enum sc_msg_order order;   /* to nodes that have sent nothing yet */
 	bool plain_acks;           /* data of acks is always nil */
 	bool admins;               /* commands that change the broker need a node that is one */
-	const char *denial;        /* the error text for other nodes; borrowed */
 	uint32_t channels_max, endpoints_max, subscriptions_max; /* the last: of one endpoint */
 };
 /* The defaults of wsmsg 18. */

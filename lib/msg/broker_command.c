@@ -418,7 +418,7 @@ static enum sc_msg_fault judge(struct call *c)
 	bool good = take_args(c, &rules[c->command]);
 
 	if (denied(c))
-		return fault(c, SC_MSG_DENIED, c->b->o.denial);
+		return fault(c, SC_MSG_DENIED, "this needs an admin token");
 	if (!good)
 		return bad_args(c);
 	return carry_out(c);

@@ -107,7 +107,7 @@ def check_every(r, target="/"):
     if REFERENCE:
         return
     for name, value in (("Access-Control-Allow-Origin", "*"), ("X-Content-Type-Options", "nosniff"),
-                        ("Cross-Origin-Resource-Policy", "cross-origin"), ("Access-Control-Allow-Methods", METHODS)):
+                        ("Cross-Origin-Resource-Policy", "same-origin"), ("Access-Control-Allow-Methods", METHODS)):
         check(r.get(name) == value, name, "is", r.get(name), "in", r)
     for name, words in (("Access-Control-Allow-Headers", ALLOWED), ("Access-Control-Expose-Headers", EXPOSED)):
         got = {w.strip().lower() for w in (r.get(name) or "").split(",")}

@@ -23,7 +23,6 @@ struct sc_daemon_options {
 	const char *root;             /* "/": endpoints are below it */
 	const char *admin_token_file; /* NULL: none */
 	const char *token;            /* one more, from the environment, or NULL */
-	bool no_auth;                 /* no token is needed, whoever can connect */
 	const char *state;            /* the file, NULL: nothing is kept */
 	bool state_asked;             /* by a person: that it cannot be written is an error, else a warning */
 	int64_t stats_ms;             /* how often `stats` is told; 0 = never */

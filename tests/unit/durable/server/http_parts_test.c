@@ -176,6 +176,12 @@ TEST(fields_of_refusals_and_of_all_answers)
 	CHECK_STR(value(&f, "Access-Control-Allow-Origin"), "*");
 	CHECK_STR(value(&f, "X-Content-Type-Options"), "nosniff");
 	CHECK_STR(value(&f, "Vary"), "-");
+	CHECK_STR(value(&f, "Cross-Origin-Resource-Policy"), "cross-origin");
+	face.cors = NULL;
+	sc_ds_fields_every(&f, &face);
+	CHECK_STR(value(&f, "Access-Control-Allow-Origin"), "*");
+	CHECK_STR(value(&f, "Vary"), "Origin");
+	CHECK_STR(value(&f, "Cross-Origin-Resource-Policy"), "same-origin");
 	face.cors = "https://a.example";
 	sc_ds_fields_every(&f, &face);
 	CHECK_STR(value(&f, "Access-Control-Allow-Origin"), "https://a.example");
@@ -184,8 +190,9 @@ TEST(fields_of_refusals_and_of_all_answers)
 	sc_ds_fields_every(&f, &face);
 	sc_bytes_init(&text, 4096);
 	CHECK_INT(sc_ds_fields_put(&f, &text), 0);
-	CHECK_STR(sc_bytes_str(&text), "X-Content-Type-Options: nosniff\r\n"
-				       "Cross-Origin-Resource-Policy: cross-origin\r\n"
+	CHECK_STR(sc_bytes_str(&text), "Vary: Origin\r\n"
+				       "X-Content-Type-Options: nosniff\r\n"
+				       "Cross-Origin-Resource-Policy: same-origin\r\n"
 				       "Content-Security-Policy: sandbox\r\n");
 	sc_bytes_done(&text);
 	sc_ds_answer_done(&a);
