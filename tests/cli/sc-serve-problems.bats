@@ -75,12 +75,12 @@ feed() {
 @test "a refused Origin has advice that works" {
 	serve server data/a --publish
 	run -77 sc-pub --origin https://app.example "$url/a" <<<1
-	[[ $output == *"sc-serve --origin, or make the proxy forward Host')"* ]]
+	[[ $output == *"add it to the server's --origin')"* ]]
 	sc-pub --origin https://app.example -H 'Host: app.example' "$url/a" <<<1
 	serve server data/a --publish --origin https://app.example
 	sc-pub --origin https://app.example "$url/a" <<<1
 	run -77 sc-sub --origin https://other.example "$url/a"
-	[[ $output == *"add it to the server's --origin list"* ]]
+	[[ $output == *"add it to the server's --origin"* ]]
 }
 
 @test "sc-capture explains an empty output" {

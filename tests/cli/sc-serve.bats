@@ -459,7 +459,7 @@ archived() {
 	[[ $output == *'sc_stream_replaying_archive{stream="old"} 0'* ]]
 	[[ $output == *'sc_stream_dropped_total{stream="old",reason="archive"} 0'* ]]
 	[[ $output == *'sc_stream_archive_messages_out_total{stream="old"} 7725'* ]]
-	[[ $(<server.err) == *'notice: listening'* && $(grep -vc 'any web page' server.err) -eq 1 ]]
+	[[ $(<server.err) == *'notice: listening'* && $(wc -l <server.err) -eq 1 ]]
 }
 
 @test "--replay-archive: server-sent events and filters too" {

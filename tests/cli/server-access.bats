@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# Origins, hosts, CORS and browser tokens in sc-serve, sc-broker and sc-streams.
+# Origins, hosts, CORS and browser tokens in sc-serve, sc-broker and sc-streams. access-rule.bats has the rule itself.
 # shellcheck disable=SC2154 # common.bash sets port, url, pid and ended
 
 load ../lib/common
@@ -25,15 +25,10 @@ broker_stop() {
 	wait_for has reply.out "$1"
 }
 
-@test "sc-serve: a foreign origin can subscribe but not publish" {
+@test "sc-serve: a foreign origin can neither subscribe nor publish" {
 	serve server --publish t
-	for origin in http://other.test null '' http://localhost.other.test http://127.0.0.1.other.test http://notlocalhost; do
-		handshake 403 '/t?publish' "Origin: $origin"
-		handshake 101 /t "Origin: $origin"
-	done
-	for origin in http://localhost:3000 http://app.localhost http://127.0.0.2 'http://[::1]:80' https://Server.test; do
-		handshake 101 '/t?publish' "Origin: $origin"
-	done
+	handshake 403 /t 'Origin: '
+	run -77 sc-sub --origin http://other.test "$url/t" --from 1 --count 1
 	run -77 sc-pub --origin http://other.test "$url/t" <<<'{"n":1}'
 	[[ $output == *--origin* && $(sc-log read t | wc -l) -eq 3 ]]
 }
@@ -49,7 +44,7 @@ broker_stop() {
 
 @test "sc-broker: a foreign origin needs --origin or a token to stop it" {
 	ready server sc-broker -l :0
-	broker_stop 'allow it with sc-broker --origin' "$foreign"
+	handshake 403 /e "$foreign"
 	request 200 /healthz
 	echo secret >tokens
 	for option in --origin=http://other.test --token-file=tokens; do
@@ -59,10 +54,13 @@ broker_stop() {
 	done
 }
 
-@test "sc-streams: --cors refuses the writes of other origins" {
+@test "sc-streams: other origins can neither read nor write" {
 	text=(-H 'Content-Type: text/plain' -d x)
 	ready server sc-streams d -l :0
-	request 201 /v1/stream/a -X PUT "${text[@]}" -H "$foreign"
+	request 201 /v1/stream/a -X PUT "${text[@]}"
+	request 204 /v1/stream/a "${preflight[@]}" -H "$foreign"
+	request 403 /v1/stream/a -X DELETE -H "$foreign"
+	[[ $(header Access-Control-Allow-Origin) == '*' && $(<body) == *--cors ]]
 	for cors in none http://app.test; do
 		ready server sc-streams d -l :0 --cors "$cors" --subscriptions
 		for origin in http://other.test null http://127.0.0.1:1; do
@@ -71,32 +69,15 @@ broker_stop() {
 		request 403 /v1/stream/b -X PUT -H "$foreign"
 		request 403 /v1/stream/a -X DELETE -H "$foreign"
 		request 403 /v1/stream/__ds/subscriptions/s/claim -d '{}' -H "$foreign"
-		request 200 /v1/stream/a -H "$foreign"
+		request 403 /v1/stream/a -H "$foreign"
+		request 200 /v1/stream/a
+		[[ $(header Vary) == Origin && $(header Cross-Origin-Resource-Policy) == same-origin ]]
 		[[ $(<body) == x && $(header Content-Security-Policy) == sandbox ]]
 	done
 	request 204 /v1/stream/a "${text[@]}"
 	request 204 /v1/stream/a "${text[@]}" -H 'Origin: http://app.test'
 	request 204 /v1/stream/a "${text[@]}" -H "Origin: http://127.0.0.1:$port"
 	request 204 /v1/stream/a "${text[@]}" -H 'Origin: https://front.test' -H 'Sec-Fetch-Site: same-origin'
-}
-
-check_notice() {
-	local option=--origin restriction
-
-	[[ $1 != sc-streams ]] || option=--cors
-	ready server "$@" -l :0
-	[[ $(grep -c "any web page can .* $option" server.err) -eq 1 ]]
-	for restriction in "$option=http://app.test" --token-file=tokens; do
-		ready server "$@" -l :0 "$restriction"
-		run -1 has server.err 'web page'
-	done
-	ready server "$@" -l unix:socket
-	run -1 has server.err 'web page'
-}
-
-@test "a server that any page can use prints one notice with the option" {
-	echo secret >tokens
-	each_server check_notice
 }
 
 check_hosts() {
@@ -123,7 +104,7 @@ check_hosts() {
 
 @test "CORS headers go to allowed origins only, also with a refusal" {
 	serve server t
-	request 200 /t -I -H "$foreign"
+	request 403 /t -I -H "$foreign"
 	[[ -z $(header Access-Control-Allow-Origin) ]]
 	request 403 /t "${preflight[@]}" -H "$foreign"
 	request 200 /t -I -H 'Origin: http://localhost:3000'

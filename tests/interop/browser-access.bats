@@ -1,9 +1,10 @@
 #!/usr/bin/env bats
-# What a page of a foreign origin can do in Chromium.
+# What pages of other origins can do in Chromium.
 # setup: node
 # shellcheck disable=SC2154 # common.bash sets port, url, pid and ended
 
 load ../lib/common
+load ../lib/network
 
 setup() {
 	sc_setup
@@ -22,15 +23,38 @@ browser=(node "$SC_TESTS/interop/browser-access.js")
 	"${browser[@]}" tokens "${url#ws://}" "127.0.0.1:$port"
 }
 
-@test "a page can subscribe but not write, and stored HTML runs no script" {
-	serve server --publish t
-	ready streams sc-streams d -l :0 --cors none --verbose
-	base=http://127.0.0.1:$port/v1/stream
-	curl -fsS -X PUT -H 'Content-Type: text/plain' -d kept "$base/text"
-	curl -fsS -X PUT -H 'Content-Type: text/html' -d '<title>stored</title><script>document.title="ran"</script>' "$base/html"
-	"${browser[@]}" origins "${url#ws://}" "127.0.0.1:$port"
-	wait_for has streams.err 'POST /v1/stream/text 403'
-	[[ $(curl -fsS "$base/text") == kept ]]
+# The servers, with default options and on their default ports, in a network that has only loopback.
+# Each has something to lose: the rows of t, a stream, and a queued job.
+start_defaults() {
+	isolate_network || skip "cannot create a network namespace"
+	ready server "${in_network[@]}" sc-serve --publish trades=t
+	ready broker "${in_network[@]}" sc-broker --no-state
+	ready streams "${in_network[@]}" sc-streams d
+	stream text -X PUT -H 'Content-Type: text/plain' -d kept
+	stream script -X PUT -H 'Content-Type: text/javascript' -d 'window.secret = 1'
+	stream html -X PUT -H 'Content-Type: text/html' -d '<title>stored</title><script>document.title="ran"</script>'
+	"${in_network[@]}" sc-node ctl subscribe worker jobs
+	"${in_network[@]}" sc-node pub jobs submitted '"job"'
+}
+
+stream() { "${in_network[@]}" curl -fsS "${@:2}" "http://127.0.0.1:4437/v1/stream/$1"; }
+
+@test "by default, another site, a sandboxed frame and a name that points at the server get nothing" {
+	start_defaults
+	"${in_network[@]}" "${browser[@]}" strangers
+	[[ $(stream text) == kept ]]
+	[[ $("${in_network[@]}" timeout "$SC_WAIT_S" sc-node sub jobs submitted --endpoint worker --count 1) == *'"job"'* ]]
+}
+
+@test "by default, the status page, the dashboard and a page on another port work, and stored HTML runs no script" {
+	local command
+
+	start_defaults
+	command=$(grep -o 'python3 -m http.server [^`]*DIRECTORY' "$SC_ROOT/examples/dashboard.html")
+	start pages "${in_network[@]}" sh -c "exec ${command/DIRECTORY/\"\$0\"}" "$SC_ROOT/examples"
+	wait_for "${in_network[@]}" curl -fso /dev/null http://127.0.0.1:8000/
+	"${in_network[@]}" "${browser[@]}" neighbours "$(grep -o 'http://127.0.0.1:8000/[^ ]*' "$SC_ROOT/examples/dashboard.html")"
+	[[ $(stream text) == keptmore ]]
 }
 
 @test "an EventSource that reconnects before its first row misses none" {

@@ -1,5 +1,5 @@
-// Headless Chromium and a loopback server for its pages. Names below .test resolve to that server, which gives a page a foreign
-// origin; no other name resolves. CHROMIUM names the browser if it is not on PATH.
+// Headless Chromium and a loopback server for its pages. Names below .test resolve to loopback, which gives a page a foreign
+// origin. Besides them, only localhost resolves. CHROMIUM names the browser if it is not on PATH.
 const fs = require('fs');
 const http = require('http');
 const path = require('path');
@@ -7,7 +7,7 @@ const { chromium } = require('playwright-core');
 
 const flags = ['--disable-gpu', '--disable-quic', '--no-first-run', '--disable-background-networking',
 	'--disable-component-update', '--disable-sync', '--no-proxy-server',
-	'--host-resolver-rules=MAP *.test 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1'];
+	'--host-resolver-rules=MAP *.test 127.0.0.1, MAP localhost 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1'];
 
 function executable() {
 	const found = process.env.CHROMIUM ||

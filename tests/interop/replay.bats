@@ -41,7 +41,7 @@ move() { sc-seal t --force --target 8K --archive "$shelf" --keep-local 1ms; }
 		same all "$name.out"
 	done
 	jq -e --arg url "$shelf/t" '.replay[0] == 1 and .sc_archive == $url' greeting1
-	run -1 grep -vE 'notice: (listening on|any web page|Python client)' server.err
+	run -1 grep -vE 'notice: (listening on|Python client)' server.err
 }
 
 @test "an archive that stalls holds up only those who read it, and only while it does" {

@@ -4,6 +4,7 @@
 # setup: durable
 
 load ../lib/common
+load ../lib/network
 
 setup() {
 	sc_setup
@@ -27,20 +28,6 @@ suite() {
 		--outputFile="$BATS_TEST_TMPDIR/report.json" "$@") >suite.log 2>&1 3>&-
 }
 
-# Sets in_network, which runs a command in a new network that has only loopback. The address that the suite expects the
-# server to reject is a local one there. Fails if no such network can be created.
-isolate_network() {
-	local create=(unshare --net) enter=(--net) configure='ip link set lo up && ip address add 10.0.0.1/32 dev lo'
-
-	if ! unshare --net true 2>/dev/null; then
-		create+=(--map-root-user) enter+=(--user --preserve-credentials)
-	fi
-	"${create[@]}" sh -c "$configure" 2>/dev/null || return 1
-	start network "${create[@]}" sh -c "$configure && echo \$\$ && exec sleep 600"
-	wait_for test -s network.out || return 1
-	in_network=(nsenter --target "$(<network.out)" "${enter[@]}")
-}
-
 # What did not pass, and why.
 not_passed() {
 	jq -r '.testResults[].assertionResults[] | select(.status != "passed") |
@@ -50,9 +37,8 @@ not_passed() {
 @test "the official suite: all 338 cases pass" {
 	local omit=() expected="338 338 0 0 0 true"
 
-	if isolate_network; then
-		[[ $("${in_network[@]}" ip -brief link show up | cut -d ' ' -f 1) == lo ]]
-	else
+	# The address that the suite expects the server to reject is a local one in this network.
+	if ! isolate_network 'ip address add 10.0.0.1/32 dev lo'; then
 		omit=(--testNamePattern '^(?!.*rejects unsafe webhook URLs)') expected="338 337 0 1 0 true"
 		echo "# no network namespace: omitting the one case that names an address outside loopback" >&3
 	fi

@@ -54,6 +54,10 @@ def relaying(s3):
         created = client.request("PUT", "a", headers={"Host": "front.test", "X-Forwarded-Proto": "https"})
         assert created.headers["Location"] == "https://front.test/v1/stream/a", created
         assert created.headers.get_all("Access-Control-Allow-Origin") == ["https://app.test"]
+        # The node that the client addressed applies the rule for Origin and Host, and the owner does not repeat it.
+        assert client.request("HEAD", "a", headers={"Origin": "https://app.test"}).status == 200
+        assert direct.request("HEAD", "a", headers={"Origin": "https://app.test"}).status == 403
+        assert client.request("HEAD", "a", headers={"Host": "front.test:81"}).status == 403
 
         connections, large = metric(direct, "connections_total"), b"0123456789" * 300_000
         assert client.request("POST", "a", iter([large[:7], large[7:]])).status == 204  # chunked
