@@ -35,6 +35,12 @@ rows() {
 	stop server KILL
 }
 
+# refuses_origin PROGRAM... VALUE
+refuses_origin() {
+	run -64 timeout "$SC_WAIT_S" "${@:1:$#-1}" "${!#}" -l :0
+	[[ $output == *"no browser sends the origin '${!#}'"*'as in https://app.example.com'* ]]
+}
+
 @test "by default, only programs and the pages of this host are allowed" {
 	rule <<-END
 		# No Origin: a WebSocket, a write or the health check.
@@ -172,12 +178,6 @@ rows() {
 	request 201 /healthz -X PUT -d private
 	request 403 /healthz -H 'Host: other.test:81'
 	request 200 /health -H 'Host: other.test:81'
-}
-
-# refuses_origin PROGRAM... VALUE
-refuses_origin() {
-	run -64 timeout "$SC_WAIT_S" "${@:1:$#-1}" "${!#}" -l :0
-	[[ $output == *"no browser sends the origin '${!#}'"*'as in https://app.example.com'* ]]
 }
 
 @test "an origin that no browser sends is refused at the start" {
