@@ -49,6 +49,11 @@ check_proxy() {
 		echo '}'
 	} >nginx.conf
 	start proxy "$programs/sbin/nginx" -p . -e stderr -c nginx.conf
+	wait_for responds 200
+	# On port 80, clients send the site's name without a port.
+	curl -fsS -H 'Host: sc.example.com' "http://127.0.0.1:$front/stats"
+	sc-sub -H 'Host: sc.example.com' --origin http://sc.example.com "ws://127.0.0.1:$front/t" --from 1 --count 1
+	run -77 sc-sub -H 'Host: sc.example.com' --origin http://other.test "ws://127.0.0.1:$front/t" --from 1 --count 1
 	check_proxy 502
 }
 
@@ -64,6 +69,10 @@ check_proxy() {
 	LD_LIBRARY_PATH=${libraries[0]} start proxy "$programs/sbin/haproxy" -db -f haproxy.cfg
 	wait_for has proxy.err 'Layer7 check passed'
 	check_proxy 503
+	run -0 curl -sS -H 'Host: sc.example.com:8080' "http://127.0.0.1:$front/stats"
+	[[ $output == *--host ]]
+	ready server sc-serve -l ":$port" t --host sc.example.com
+	wait_for curl -fsS -H 'Host: sc.example.com:8080' "http://127.0.0.1:$front/stats"
 }
 
 # step N: run that block, and then restart or reload the server if the block does.
