@@ -202,9 +202,8 @@ void sc_reporter_greeted(struct sc_reporter *r, const struct sc_greeting *greeti
 	if (r->offered || !r->report.name[0] || r->warned)
 		return;
 	r->warned = true;
-	sc_pipe_warning(r->pipe,
-			"--name has no effect here: progress reports need a log on "
-			"sc-serve 0.2 or later, the default User-Agent, and no foreign Origin");
+	sc_pipe_warning(r->pipe, "--name has no effect here: progress reports need a log on "
+				 "sc-serve 0.2 or later, and the default User-Agent");
 }
 
 /* False if there is nothing to report, or no server that would accept it. */
