@@ -72,6 +72,14 @@ bool sc_bucket_is_scattered(const char *url, struct sc_err *warning)
 	return is_scattered;
 }
 
+int sc_bucket_conceal(const struct sc_bucket *b, const char *original, struct sc_err *err)
+{
+	char key[SC_DESCRIPTOR_KEY_SIZE];
+
+	sc_descriptor_key(&b->descriptor, "", key);
+	return sc_store_conceal(b->store, key, original, err);
+}
+
 int sc_bucket_database(const struct sc_bucket *b, unsigned shard, char ret_url[SC_STORE_URL_SIZE],
 		       struct sc_err *err)
 {

@@ -28,5 +28,7 @@ bool sc_bucket_is_scattered(const char *url, struct sc_err *warning);
 /* The URL of a shard's database. */
 int sc_bucket_database(const struct sc_bucket *b, unsigned shard, char ret_url[SC_STORE_URL_SIZE],
 		       struct sc_err *err);
+/* Makes the data of a new store in a directory no more open than the directory ORIGINAL. */
+int sc_bucket_conceal(const struct sc_bucket *b, const char *original, struct sc_err *err);
 
 #endif

@@ -56,8 +56,10 @@ static int begin_store(struct upload *u, struct sc_err *err)
 	int rc = sc_descriptor_begin_import(b->store, &b->descriptor, err);
 
 	sc_path_base(u->site.o->path, b->descriptor.name, sizeof(b->descriptor.name));
-	return rc < 0 ? explain_existing(u, rc, err)
-		      : sc_site_open_database(&u->site, false, &u->db, err);
+	if (rc < 0)
+		return explain_existing(u, rc, err);
+	rc = sc_bucket_conceal(b, u->site.o->path, err);
+	return rc < 0 ? rc : sc_site_open_database(&u->site, false, &u->db, err);
 }
 
 /* SETTINGS has the replica's mark. */

@@ -131,6 +131,10 @@ int sc_archive_take_over(struct sc_archiver *archiver, struct sc_err *err)
 	if (!archive->epoch.epoch && !sc_archive_restores(archive))
 		now.start = due_start(archive);
 	rc = sc_holdings_write(archive, err);
+	if (rc == 0 && !archive->epoch.epoch)
+		rc = sc_store_conceal(sc_archive_writable(archiver),
+				      SC_NAME_KEY(archive, SC_ARCHIVE_EPOCH),
+				      sc_log_path(archive->log), err);
 	if (rc == 0)
 		rc = sc_archive_write_epoch(archiver, &now, err);
 	if (rc < 0)
