@@ -18,6 +18,22 @@ build_packages() {
 	} 8>"$SC_BUILD/deb.lock"
 }
 
+# Writes the package of the last release to last.deb. It is built once.
+build_last_package() {
+	local commit cache
+
+	commit=$(<"$SC_TESTS/released/last")
+	cache=$SC_BUILD/released-$commit.deb
+	if [[ ! -f $cache ]]; then
+		git -C "$SC_ROOT" archive "$commit" | tar -x --one-top-level=last-source
+		mkdir -p last-source/build/lib
+		cp -r "$SC_BUILD/lib/sc" last-source/build/lib/ # to avoid downloading DuckDB and SlateDB again
+		quietly make -C last-source OUT="$PWD/last-source/build" deb
+		mv last-source/build/sc_*.deb "$cache"
+	fi
+	cp "$cache" last.deb
+}
+
 setup_packages() {
 	can_build || skip "needs Debian and a writable build directory"
 	sc_setup
@@ -35,10 +51,11 @@ teardown_container() {
 # Print the command's output only if it fails, so that a report begins with the failure.
 quietly() { "$@" >quietly.out 2>&1 || { tail -n 30 quietly.out && false; }; }
 
+# prepare_container PACKAGE
 # The page installs these and sc's dependencies from apt's cache, because the container has no network.
 prepare_container() {
 	mkdir root/root/build
-	cp sc.deb root/root/build/sc_1.deb
+	cp "$1" root/root/build/sc_1.deb
 	echo 'APT::Install-Recommends false; APT::Get::Assume-Yes true; Dpkg::Use-Pty false; quiet 2;' >root/etc/apt/apt.conf.d/test
 	quietly in_root apt-get -o Acquire::Languages=none update
 	quietly in_root apt-get install systemd-sysv curl openssl
@@ -115,20 +132,22 @@ offer_upgrade() {
 	dpkg-deb -Znone -b newer root/root/build/sc_2.deb
 }
 
+# install_in_container [PACKAGE]
 install_in_container() {
 	[[ $EUID -eq 0 ]] || skip "debootstrap needs root"
 	isolated --net true || skip "cannot create namespaces"
 	create_root
-	prepare_container
+	prepare_container "${1-sc.deb}"
 	boot
 	mkdir -p s3/bucket
 	echo '{}' >s3.rules
 	follow 'Install the Debian package'
 }
 
+# start_recording [PACKAGE]
 # Install the package in a booted container and start recording, with a feed, an S3 server and a monitor beside it.
 start_recording() {
-	install_in_container
+	install_in_container "$@"
 	start_mocks
 	follow 'Start recording'
 	wait_for is_archived /var/backups/sc/trades 3
