@@ -88,6 +88,8 @@ void sc_broker_input(struct sc_broker *broker, struct sc_broker_node *node, stru
 /* Its socket takes no data, which hooks may say as well, or takes data again. */
 void sc_broker_blocked(struct sc_broker *broker, struct sc_broker_node *node, bool blocked);
 void sc_broker_leave(struct sc_broker *broker, struct sc_broker_node *node);
+/* Calls the hook `close`. The node gets no more messages, and its own are ignored. */
+void sc_broker_close_node(struct sc_broker *broker, struct sc_broker_node *node, int code, const char *reason);
 /* What it sent was no message: the hook `close` is called. */
 void sc_broker_refuse(struct sc_broker *broker, struct sc_broker_node *node, int code, const char *reason);
 

@@ -243,7 +243,5 @@ void sc_broker_error(struct sc_broker *b, struct sc_broker_node *node, struct sc
 void sc_broker_notice(struct sc_broker *b, struct sc_broker_node *node, const char *subject, struct sc_span uid,
 		      struct sc_span data);
 int sc_broker_stats_data(struct sc_broker *b, struct sc_bytes *out);
-void sc_broker_close_node(struct sc_broker *b, struct sc_broker_node *node, int code,
-		const char *reason);
 
 #endif

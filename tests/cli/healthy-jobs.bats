@@ -216,7 +216,7 @@ poll() { # RESPONSE
 	add t 1
 	self_signed one
 	echo kept >kept
-	printf '%s\n' kept 'prefix t read limited' unused >tokens
+	printf '%s\n' 'all kept' 'prefix t read limited' 'all unused' >tokens
 	serve server --token-file tokens --cert one.pem --key one.key t
 	server=$pid
 	start kept sc-sub "wss://127.0.0.1:$port/t" --ca one.pem -T kept --from 1

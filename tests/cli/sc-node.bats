@@ -711,12 +711,12 @@ usage() { # WORDS ARGUMENT...
 
 @test "TLS, tokens and roots against the broker" {
 	self_signed cert
-	echo secret >tokens
+	echo a-secret-of-the-nodes >tokens
 	echo wrong >other
 	ready broker sc-broker --listen 127.0.0.1:0 --no-state --token-file tokens --tls-cert cert.pem --tls-key cert.key --root /msg
 	url=wss://localhost:$port
 	run -0 sc-node pub c s 1 --url "$url/msg" --token-file tokens --ca cert.pem
-	SC_TOKEN=secret run -0 sc-node pub c s 1 --url "$url/msg/" --ca cert.pem
+	SC_TOKEN=a-secret-of-the-nodes run -0 sc-node pub c s 1 --url "$url/msg/" --ca cert.pem
 	run -77 --separate-stderr sc-node pub c s 1 --url "$url/msg" --token-file other --ca cert.pem
 	[[ $stderr == *'401'* && $stderr != *wrong* ]]
 	run -77 sc-node pub c s 1 --url "$url/msg" --ca cert.pem

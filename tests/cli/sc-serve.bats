@@ -182,8 +182,8 @@ P
 	[[ $ended -eq 0 ]]
 }
 
-@test "tokens: read, publish and all; the file may change; one that cannot be used leaves the old ones" {
-	printf '%s\n' '# who' 'read r1' 'publish p1' 'both' >tokens
+@test "tokens: read, publish and all; the file may change; of an unusable one, the valid lines apply" {
+	printf '%s\n' '# who' 'read r1' 'publish p1' 'all both' >tokens
 	serve server --token-file tokens rows
 	get /stats
 	[[ $code == 401 ]]
@@ -205,7 +205,7 @@ P
 	[[ $code == 401 ]]
 	get /metrics -H 'Authorization: Bearer r2'
 	grep -qx 'sc_refused_auth_total 4' <<<"$output"
-	echo 'nobody three words' >tokens.new
+	printf '%s\n' 'nobody three words' 'read r2' >tokens.new
 	mv tokens.new tokens
 	get /stats -H 'Authorization: Bearer r2'
 	[[ $code == 200 ]]

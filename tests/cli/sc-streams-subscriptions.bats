@@ -122,7 +122,7 @@ refused() { # WORDS OPTION...
 	put a '[1]'
 	wait_for says mail '.status == "failed" and .streams[0].acked_offset == "-1"'
 	wait_for has server.err 'cannot deliver a wake'
-	has server.err "to webhook '$hook_url'"
+	has server.err "to webhook '$(cut -d / -f 3 <<<"$hook_url")'"
 	# with more time the same answer counts
 	streams server --subscriptions --webhook-timeout 10m
 	touch go

@@ -233,8 +233,8 @@ usage() { # STATUS WORDS ARGUMENT...
 	wait_for ask 200 -H 'Authorization: Bearer new' "$base/x"
 	ask 401 -H 'Authorization: Bearer r' "$base/x"
 	echo 'nonsense here' >tokens
-	wait_for has server.err 'keeping the old tokens'
-	ask 200 -H 'Authorization: Bearer new' "$base/x"
+	wait_for has server.err 'only its valid lines apply'
+	wait_for ask 503 -H 'Authorization: Bearer new' "$base/x"
 }
 
 @test "a log as a stream: read, followed, not written; trimmed rows are gone" {

@@ -34,7 +34,7 @@ broker_stop() {
 }
 
 @test "sc-serve: --origin or a token lets a foreign origin publish" {
-	echo secret >tokens
+	echo a-secret-of-the-test >tokens
 	for option in --origin=http://other.test '--origin=*' --token-file=tokens; do
 		serve server --publish "$option" t
 		sc-pub --token-file tokens --origin http://other.test "$url/t" <<<'{"n":1}'
@@ -46,11 +46,11 @@ broker_stop() {
 	ready server sc-broker -l :0
 	handshake 403 /e "$foreign"
 	request 200 /healthz
-	echo secret >tokens
+	echo a-secret-of-the-test >tokens
 	for option in --origin=http://other.test --token-file=tokens; do
 		stop server KILL
 		ready server sc-broker -l :0 "$option"
-		broker_stop stopping "$foreign" 'Sec-WebSocket-Protocol: sc.bearer.secret'
+		broker_stop stopping "$foreign" 'Sec-WebSocket-Protocol: sc.bearer.a-secret-of-the-test'
 	done
 }
 
@@ -109,7 +109,7 @@ check_hosts() {
 	request 403 /t "${preflight[@]}" -H "$foreign"
 	request 200 /t -I -H 'Origin: http://localhost:3000'
 	[[ $(header Access-Control-Allow-Origin) == http://localhost:3000 ]]
-	echo secret >tokens
+	echo a-secret-of-the-test >tokens
 	serve server --origin http://other.test --token-file tokens t
 	request 200 /t "${preflight[@]}" -H "$foreign"
 	[[ $(header Access-Control-Allow-Headers) == *Authorization* ]]
@@ -129,9 +129,9 @@ check_hosts() {
 	handshake 401 /t "${offer}wrong"
 	handshake 401 /t "$offer"
 	handshake 400 /t "${offer}%2"
-	SC_TOKEN=secret ready broker sc-broker -l :0 --no-auth
+	SC_TOKEN=a-secret-of-the-test ready broker sc-broker -l :0 --no-auth
 	has broker.err '--no-auth has no effect'
-	handshake 101 /e "${offer}secret"
+	handshake 101 /e "${offer}a-secret-of-the-test"
 	[[ $(header Sec-WebSocket-Protocol) == wsmsg ]]
 	handshake 401 /e "${offer}wrong"
 }

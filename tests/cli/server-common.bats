@@ -14,7 +14,7 @@ setup() {
 teardown() { sc_teardown; }
 
 check_health() {
-	echo secret >tokens
+	echo a-secret-of-the-test >tokens
 	ready server "$@" -l :0 --token-file tokens
 	request 200 /health
 	mv body first
@@ -30,10 +30,10 @@ check_health() {
 check_caching() {
 	local path
 
-	echo secret >tokens
+	echo a-secret-of-the-test >tokens
 	ready server "$@" -l :0 --token-file tokens
 	for path in /healthz /metrics; do
-		request 200 "$path" -H 'Authorization: Bearer secret'
+		request 200 "$path" -H 'Authorization: Bearer a-secret-of-the-test'
 		[[ $(header Cache-Control) == no-store ]]
 	done
 }
@@ -128,23 +128,23 @@ check_crowd() {
 }
 
 @test "sc-serve: a stream named health keeps its path and needs its token" {
-	echo secret >tokens
+	echo a-secret-of-the-test >tokens
 	serve server --token-file tokens health=t healthz=t
 	request 401 /health
-	request 200 /health --head -H 'Authorization: Bearer secret'
+	request 200 /health --head -H 'Authorization: Bearer a-secret-of-the-test'
 	[[ $(header content-type) == text/event-stream ]]
 	request 200 /healthz
 	has body ok
 	handshake 401 /healthz
-	handshake 101 /healthz 'Authorization: Bearer secret'
+	handshake 101 /healthz 'Authorization: Bearer a-secret-of-the-test'
 }
 
 @test "sc-broker: endpoints named health and healthz need their token" {
-	echo secret >tokens
+	echo a-secret-of-the-test >tokens
 	ready server sc-broker -l :0 --token-file tokens
 	for path in /health /healthz; do
 		handshake 401 "$path"
-		handshake 101 "$path" 'Authorization: Bearer secret'
+		handshake 101 "$path" 'Authorization: Bearer a-secret-of-the-test'
 	done
 }
 

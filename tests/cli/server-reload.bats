@@ -8,6 +8,7 @@ load http
 setup() {
 	sc_setup
 	sc-log create t
+	old=the-original-token new=the-replacement-token
 	# Without its capabilities, root cannot read a file of mode 0 either.
 	ordinary=()
 	[[ $EUID -ne 0 ]] || ordinary=(setpriv --bounding-set '-dac_override,-dac_read_search')
@@ -20,12 +21,12 @@ unusable() { scrape 200 "$2" && grep -x "sc_token_file_unusable $1" body; } # VA
 
 with_tokens() {
 	rm -f tokens
-	echo old >tokens
+	echo $old >tokens
 	ready server "${ordinary[@]}" "$@" -l :0 --token-file tokens
 }
 
 check_replacements() {
-	local way former=old token=100
+	local way former=$old token=100000000000000000
 
 	with_tokens "$@"
 	for way in 'sed -i "s/.*/$(<new)/" tokens' 'mv tokens tokens~ && cp new tokens' 'cp -p new tokens' \
@@ -48,26 +49,28 @@ check_unusable() {
 	local mistake
 
 	with_tokens "$@"
+	echo 'a mistake' >>tokens
+	wait_for unusable 1 $old
 	for mistake in 'echo raed new >tokens' ': >tokens' 'ln -sf missing tokens'; do
 		bash -c "$mistake"
 		kill -HUP "$pid"
-		wait_for unusable 1 old
+		wait_for scrape 503 $old
 		rm tokens
-		echo old >tokens
+		echo $old >tokens
 		kill -HUP "$pid"
-		wait_for unusable 0 old
+		wait_for unusable 0 $old
 	done
-	echo new >new
+	echo $new >new
 	install -m 0 new tokens
 	wait_for has server.err 'Permission denied'
-	unusable 1 old
+	wait_for scrape 503 $old
 	request 200 /healthz
 	chmod 600 tokens
-	wait_for unusable 0 new
-	scrape 401 old
+	wait_for unusable 0 $new
+	scrape 401 $old
 }
 
-@test "an unusable token file shows in the metrics until it is repaired" {
+@test "an unusable token file shows in the metrics or refuses with 503, until it is repaired" {
 	each_server check_unusable
 }
 
@@ -75,10 +78,10 @@ check_hangup() {
 	with_tokens "$@"
 	kill -HUP "$pid"
 	wait_for has server.err 'reloaded the token file'
-	ready server "$@" -l :0 --token-file <(echo piped) --cert one.pem --key one.key
+	ready server "$@" -l :0 --token-file <(echo a-token-from-a-pipe) --cert one.pem --key one.key
 	kill -HUP "$pid"
 	wait_for has server.err 'reloaded the certificate'
-	secure_metric 'sc_token_file_unusable 0' --cacert one.pem -H 'Authorization: Bearer piped'
+	secure_metric 'sc_token_file_unusable 0' --cacert one.pem -H 'Authorization: Bearer a-token-from-a-pipe'
 	run -1 has server.err warning
 }
 
@@ -92,49 +95,21 @@ secure_metric() { curl -fsS "${@:2}" "https://127.0.0.1:$port/metrics" | grep -x
 @test "a token file is read again after a failure that left it unchanged" {
 	with_tokens sc-serve t
 	prlimit --pid "$pid" --nofile=3:
-	echo new >new
+	echo $new >new
 	mv new tokens
 	wait_for has server.err 'Too many open files'
 	prlimit --pid "$pid" --nofile=256:
-	wait_for unusable 0 new
-}
-
-@test "sc-serve and sc-broker count the connections that outlive their token" {
-	for server in 'sc-serve t' 'sc-broker --no-state'; do
-		read -ra command <<<"$server"
-		with_tokens "${command[@]}"
-		echo kept >>tokens
-		for token in old old kept; do
-			handshake 101 /t "Authorization: Bearer $token"
-		done
-		sed -i /old/d tokens
-		wait_for has server.err '2 open connections use a removed token'
-		[[ $(grep -c warning server.err) -eq 1 ]]
-		stop server KILL
-	done
+	wait_for unusable 0 $new
 }
 
 @test "sc-broker watches its file of admin tokens too" {
-	echo old >admins
+	echo admin $old >admins
 	with_tokens sc-broker --no-state --admin-token-file admins
-	handshake 101 /e 'Authorization: Bearer old'
+	handshake 101 /e "Authorization: Bearer $old"
 	: >admins
-	unusable 1 old
-	echo new >admins
-	wait_for has server.err '1 open connection uses a removed token or permission'
+	unusable 1 $old
+	timeout "$SC_WAIT_S" grep -qa 'the token no longer allows this' <(head -c 35 <&"$socket")
 	stop server KILL
-}
-
-@test "sc-streams warns when it sends events to a removed token" {
-	with_tokens sc-streams d --log t=t
-	start events curl -sN -H 'Authorization: Bearer old' "http://127.0.0.1:$port/v1/stream/t?offset=-1&live=sse"
-	wait_for has events.out control
-	sed -i s/old/new/ tokens
-	wait_for scrape 401 old
-	sc-log append -q t <<<1
-	wait_for has server.err 'connection uses a removed token'
-	stop server
-	await events
 }
 
 check_certificates() {

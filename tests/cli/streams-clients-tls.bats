@@ -158,11 +158,12 @@ refused() {
 	wait_for lines sub.out 1
 	printf 'read new\nwrite w\n' >tokens
 	wait_for refuses_r
-	# the request that waits was let in; the next one is not
-	pub -q -T w "$url/s" <<<2
+	wait_for ends_after_a_row
 	await sub
-	[[ $ended -eq 77 && $(cat sub.out) == $'1\n2' ]]
+	[[ $ended -eq 77 ]]
 }
+
+ends_after_a_row() { pub -q -T w "$url/s" <<<2 && has sub.err token; }
 
 refuses_r() {
 	[[ $(curl -s -o /dev/null -w '%{http_code}' --cacert good.pem -H 'Authorization: Bearer r' "$url/s") == 401 ]]

@@ -90,7 +90,7 @@ has_timelines() { # USER EXPECTED
 	for log in a.broken secret-broken; do
 		echo damaged | tee "logs/$log/log.json" >"logs/$log/log.copy.json"
 	done
-	set_tokens 'prefix a. all ann' 'prefix b. read ann' 'prefix a. publish feed' 'read wide' 'prefix a. publish wide' prefix
+	set_tokens 'prefix a. all ann' 'prefix b. read ann' 'prefix a. publish feed' 'read wide' 'prefix a. publish wide' 'all prefix'
 	serve server --publish --token-file tokens --dir logs
 	table <<-'END'
 		ann    101 WS     /a.1
@@ -179,16 +179,15 @@ has_timelines() { # USER EXPECTED
 	wait_for has removed.out '[1,'
 	set_tokens 'prefix b. read '{moved,narrowed} 'prefix a read kept'
 	await removed
-	for token in moved narrowed; do
+	for token in moved narrowed rotated; do
 		await "$token"
 		[[ $ended == 77 ]]
 	done
-	set_tokens 'prefix read moved'
-	as moved 403 WS /a.1
-	has server.err 'keeping the old tokens'
+	set_tokens 'prefix read moved' 'prefix a read kept'
+	as moved 503 WS /a.1
+	has server.err 'only its valid lines apply'
 	sc-log append -q logs/a.1 <<<2
 	wait_for lines kept.out 2
-	wait_for lines rotated.out 2
 }
 
 streams_tokens() {
@@ -233,7 +232,7 @@ stream_routes() {
 		ann    404 PUT    $s/a/f3 -H $from/a/../secret
 		ann    403 PUT    $s/a/f3 -H Stream-Forked-From:/v2/stream/a/1
 		mixed  403 PUT    $s/a/f3 -H $from/secret
-		writer 201 PUT    $s/copy -H $from/secret
+		writer 403 PUT    $s/copy -H $from/secret
 		ann    403 GET    /metrics
 		root   200 GET    /metrics
 		ann    200 GET    /health
@@ -280,6 +279,9 @@ subscription_routes() {
 	END
 }
 
+# shellcheck disable=SC2154 # common.bash sets sc_pids
+ends_after_a_row() { as root 204 POST /v1/stream/a/1 -H "$json" -d 0 && sc_gone "${sc_pids[$1]}"; }
+
 live_reads_after_reload() {
 	local s=/v1/stream
 
@@ -290,6 +292,7 @@ live_reads_after_reload() {
 	set_tokens 'prefix a/ read ann' 'prefix b/ read guest'
 	wait_for as guest 200 GET $s/b/1
 	as guest 403 GET $s/a/1
+	wait_for ends_after_a_row guest
 	as root 204 POST $s/a/1 -H "$json" -d '"later"'
 	wait_for has ann.out later
 	await guest

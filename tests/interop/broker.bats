@@ -111,8 +111,8 @@ published() {
 }
 
 @test "bearer tokens, from a file and from the environment; admin tokens" {
-	printf '# comment\n\nfirst\nsecret\n' >tokens
-	printf 'chief\n' >admins
+	printf '# comment\n\nnode first\nnode secret\n' >tokens
+	printf 'admin chief\n' >admins
 	broker --token-file tokens
 	plays tokens secret
 	SC_TOKEN=other broker

@@ -17,7 +17,7 @@ teardown() { sc_teardown; }
 browser=(node "$SC_TESTS/interop/browser-access.js")
 
 @test "a page presents a token to sc-serve and sc-broker, by subprotocol and by fetch" {
-	echo 'a/b+c=' >tokens
+	echo 'a/b+c-of-the-test=' >tokens
 	serve server --publish --token-file tokens t
 	ready broker sc-broker -l :0 --token-file tokens
 	"${browser[@]}" tokens "${url#ws://}" "127.0.0.1:$port"
@@ -70,7 +70,7 @@ stream() { "${in_network[@]}" curl -fsS "${@:2}" "http://127.0.0.1:4437/v1/strea
 
 # polyfill_across_restart PATH EVENT_TYPE SERVER...: the data of the events is in page.out.
 polyfill_across_restart() {
-	echo 'a/b+c=' >tokens
+	echo 'a/b+c-of-the-test=' >tokens
 	ready server "${@:3}" --token-file tokens -l :0
 	start page "${browser[@]}" polyfill "http://127.0.0.1:$port$1" "$2"
 	wait_for has page.out 3
@@ -92,7 +92,7 @@ polyfill_across_restart() {
 }
 
 @test "the example dashboard shows that it has caught up" {
-	echo 'a/b+c=' >tokens
+	echo 'a/b+c-of-the-test=' >tokens
 	hold server
 	serve server --wire 5 --token-file tokens t input=-
 	"${browser[@]}" dashboard "127.0.0.1:$port"

@@ -5,7 +5,7 @@ const path = require('path');
 const { pathToFileURL } = require('url');
 const { withPage } = require('./chromium');
 
-const TOKEN = 'a/b+c=';
+const TOKEN = 'a/b+c-of-the-test=';
 const DASHBOARD_FILE = pathToFileURL(path.join(__dirname, '../../examples/dashboard.html')).href;
 
 // In the page: 'open', or 'refused' if the handshake fails.

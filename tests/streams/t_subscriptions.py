@@ -587,7 +587,7 @@ def a_row_of_failures_is_told_once(p):
         r.wait(3)
         server.end()
         told = [line for line in server.log().splitlines() if "cannot deliver a wake" in line]
-        check(len(told) == 1 and "(repeated" not in told[0] and f"to webhook '{r.url}" in told[0], told, r.url)
+        check(len(told) == 1 and "(repeated" not in told[0] and f"to webhook '{r.url.split('/')[2]}'" in told[0], told, r.url)
 
 
 def check_failing(p, *receivers):

@@ -129,6 +129,9 @@ static void on_run(struct sc_http_conn *net)
 {
 	struct sc_ds_conn *conn = (struct sc_ds_conn *)net;
 
+	if (conn->phase == SC_DS_AT_REQUEST && conn->route != SC_DS_ROUTE_REFUSED &&
+	    !sc_ds_conn_may_still(conn))
+		conn->route = SC_DS_ROUTE_REFUSED;
 	if (conn->phase == SC_DS_AT_REQUEST && conn->route == SC_DS_ROUTE_ADMIN)
 		sc_ds_conn_check_admin_path(conn);
 	if (!conn->ds && forward(conn))
@@ -190,6 +193,7 @@ static void end_request(struct sc_http_conn *net)
 	atomic_fetch_sub_explicit(&conn->worker->http->held, conn->held, memory_order_relaxed);
 	sc_ds_reserved_forget(conn);
 	sc_grant_done(&conn->grant);
+	conn->need = 0;
 	drop(&conn->body);
 	drop(&answer.body);
 	drop(&conn->scratch);

@@ -31,7 +31,7 @@ void sc_metrics_family(struct sc_metrics *m, const char *name, const char *help)
 void sc_metrics_put_credentials(struct sc_metrics *m, bool tokens_unusable, bool tls_unusable)
 {
 	sc_metrics_put(m, "token_file_unusable",
-		       "1 while a token file cannot be reloaded, so that its old tokens apply.",
+		       "1 while a token file is unusable, so that only its valid lines apply.",
 		       tokens_unusable);
 	sc_metrics_put(m, "certificate_unusable",
 		       "1 while the certificate cannot be reloaded, or is not valid at this time.",
