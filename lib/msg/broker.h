@@ -36,7 +36,6 @@ struct sc_broker_options {
 	enum sc_msg_order order;   /* to nodes that have sent nothing yet */
 	bool plain_acks;           /* data of acks is always nil */
 	bool admins;               /* commands that change the broker need a node that is one */
-	const char *denial;        /* the error text for other nodes; borrowed */
 	uint32_t channels_max, endpoints_max, subscriptions_max; /* the last: of one endpoint */
 };
 /* The defaults of wsmsg 18. */
@@ -89,6 +88,8 @@ void sc_broker_input(struct sc_broker *broker, struct sc_broker_node *node, stru
 /* Its socket takes no data, which hooks may say as well, or takes data again. */
 void sc_broker_blocked(struct sc_broker *broker, struct sc_broker_node *node, bool blocked);
 void sc_broker_leave(struct sc_broker *broker, struct sc_broker_node *node);
+/* Calls the hook `close`. The node gets no more messages, and its own are ignored. */
+void sc_broker_close_node(struct sc_broker *broker, struct sc_broker_node *node, int code, const char *reason);
 /* What it sent was no message: the hook `close` is called. */
 void sc_broker_refuse(struct sc_broker *broker, struct sc_broker_node *node, int code, const char *reason);
 
