@@ -97,24 +97,24 @@ covers_dark_hours() {
 	covers_dark_hours
 }
 
-@test "a power cut has damaged the capture's report" {
-	echo garbage >t/.status/capture
+@test "a virtual machine was paused, and has never rebooted" {
 	set_clocks -8 20 20
-	record second-boot
+	record first-boot
 	set_clocks 0 30
 	finish
 	covers_dark_hours
 }
 
-@test "without a reboot, a step of the clock is no outage" {
-	set_clocks -8 20 20
+@test "a report of an earlier release, which names the first boot, is still read" {
+	sed -i 's/"heard_us"/"first_boot":7,&/' t/.status/capture
+	has t/.status/capture first_boot
+	set_clocks -7 20 20
 	record first-boot
-	set_clocks 0 30
 	finish
-	run -1 covers_dark_hours
+	jq -se --argjson now "$now" 'last.began | sub("\\.\\d+"; "") | fromdate == $now - 8 * 3600' t/outages.jsonl
 }
 
-@test "nor is a step after an hour, or a suspension that the connection survives" {
+@test "a step after an hour is no outage, nor is a suspension that the connection survives" {
 	set_clocks -8 20 20
 	record second-boot
 	set_clocks -6 $((2 * 3600 + 20)) 20
