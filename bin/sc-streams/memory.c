@@ -21,6 +21,7 @@ static void remove_directory(const char *path)
 int open_in_memory(const struct sc_ds_settings *settings, struct sc_ds **ret_ds, struct sc_err *err)
 {
 	char path[] = "/dev/shm/sc-streams.XXXXXX";
+	struct sc_ds_settings temporary = *settings;
 	int rc;
 
 	if (!mkdtemp(path)) {
@@ -28,7 +29,8 @@ int open_in_memory(const struct sc_ds_settings *settings, struct sc_ds **ret_ds,
 		sc_err_on(err, "directory", "/dev/shm");
 		return sc_err_next(err, "omit --store, and specify a directory");
 	}
-	rc = sc_ds_open(path, settings, ret_ds, err);
+	temporary.is_temporary = true;
+	rc = sc_ds_open(path, &temporary, ret_ds, err);
 	remove_directory(path);
 	if (rc == 0)
 		sc_say(SC_NOTICE,

@@ -125,6 +125,8 @@ static int attempt(struct sc_ds *ds, struct sc_ds_call *calls, struct sc_ds_chor
 		rc = sc_ds_work_flush(&work, err);
 	if (rc == 0)
 		rc = sc_kv_commit(&work.txn, err);
+	if (rc == 0)
+		rc = sc_ds_store_confirm_place(ds, err);
 	sc_kv_abort(&work.txn);
 	if (rc == 0) {
 		settle(&work);

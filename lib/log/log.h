@@ -34,11 +34,13 @@ struct sc_log_settings {
 	struct sc_span schema;    /* text; empty = any JSON value */
 	uint64_t message_max;     /* 0 = SC_MESSAGE_STANDARD */
 	uint64_t journal_bytes;   /* rotate at; 0 = 8 MiB */
-	bool force_network_fs;    /* not refused, only said */
+	bool force_network_fs;    /* writers are not refused on any file system */
 	struct sc_retention retention;
 };
 int sc_log_create(const char *path, const struct sc_log_settings *settings, struct sc_err *err);
 bool sc_log_exists(const char *path);
+/* Records force_network_fs in the log at PATH, if there is one. */
+int sc_log_force_network_fs(const char *path, struct sc_err *err);
 /* SC_E_CANTCREAT unless PATH does not exist or is an empty directory. */
 int sc_log_check_vacant(const char *path, struct sc_err *err);
 /* Does a directory with the entry NAME still count as empty, as the root of a new volume does? */

@@ -34,8 +34,7 @@ static struct look take_look(const struct sc_log *log)
 /* Where appends are refused, such a record is only what a reader of an earlier release has left. */
 static bool is_of_writers_here(const struct sc_log *log, const struct sc_record *record)
 {
-	return sc_record_is_of_this_mount(log, record) &&
-	       (log->settings.network_ok || sc_netfs_check(log->path, NULL) == 0);
+	return log->settings.network_ok && sc_record_is_of_this_mount(log, record);
 }
 
 bool sc_mount_has_writers(const struct sc_log *log)

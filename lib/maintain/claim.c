@@ -32,11 +32,9 @@ static bool is_locked(int fd, enum byte byte)
 void sc_claim_watch(const char *path, int *fd)
 {
 	char file[PATH_MAX], model[PATH_MAX];
-	struct stat held, now;
 
 	snprintf(file, sizeof(file), LOCK_FILE, path);
-	if (*fd >= 0 && fstat(*fd, &held) == 0 && stat(file, &now) == 0 &&
-	    held.st_ino == now.st_ino && held.st_dev == now.st_dev)
+	if (*fd >= 0 && sc_file_is_at(*fd, file))
 		return;
 	sc_close(fd);
 	snprintf(model, sizeof(model), "%s/" SC_LOG_SETTINGS, path);
@@ -56,9 +54,7 @@ bool sc_claim_was_borrowed(int fd)
 
 bool sc_claim_was_removed(int *fd)
 {
-	struct stat st;
-
-	if (*fd < 0 || fstat(*fd, &st) < 0 || st.st_nlink)
+	if (*fd < 0 || sc_file_is_named(*fd))
 		return false;
 	sc_close(fd);
 	return true;

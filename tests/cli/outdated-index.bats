@@ -109,6 +109,47 @@ each_reader_has() {
 	prints <(rows 1 6) sc-log read t
 }
 
+# refused_until_opened COMMAND...: the reader names the command that repairs the index, and then gets all nine rows.
+refused_until_opened() {
+	outdate_index
+	run -75 --separate-stderr "$@"
+	[[ -z $output && $stderr == *'its index is older than its journals'* ]]
+	sh -c "${stderr##*: }"
+	prints <(rows 1 9) "$@"
+}
+
+@test "a reader that cannot write refuses an index that lacks several commits" {
+	local read_only=(unshare --map-root-user --mount sh -ec 'mount --bind -o ro t t; exec "$@"' sh)
+
+	add t 1 3
+	"${read_only[@]}" true || skip "cannot create a mount namespace"
+	keep_index
+	add t 4 6
+	add t 7 9
+	refused_until_opened "${read_only[@]}" sc-log read t
+	sc-seal -q --force t
+	refused_until_opened "${read_only[@]}" sc-catchup t
+}
+
+@test "so does the reader of a log with --force-network-fs, also if one commit was sealed since" {
+	add t 1 3 --force-network-fs
+	keep_index
+	add t 4 9
+	sc-seal -q --force t
+	refused_until_opened sc-log read t
+}
+
+@test "a reader that cannot rebuild is never refused beside a busy writer" {
+	sc-log create t --journal-size 4K --force-network-fs
+	start appender bash -c 'n=0; until [[ -e enough ]]; do echo $((n += 1)); sleep 0.002; done | sc-log append t'
+	start sealer sc-seal -q t --watch --interval 100ms --age 100ms
+	wait_for lines appender.out 1
+	bash -ec 'for _ in {1..300}; do sc-log tail -n 1 t; done' >tails
+	touch enough
+	await appender
+	[[ $ended == 0 && $(head -n 1 tails) != "$(tail -n 1 tails)" ]]
+}
+
 @test "1,000 reads of a busy log cause no rebuild" {
 	sc-log create t --journal-size 4K
 	start appender bash -c 'n=0; until [[ -e enough ]]; do echo $((n += 1)); sleep 0.002; done | sc-log append t'

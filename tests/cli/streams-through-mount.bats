@@ -18,7 +18,7 @@ teardown() {
 	! mountpoint -q remote || umount -l remote
 }
 
-serve_store() { ready server sc-streams -q "$1" --listen 127.0.0.1:0; }
+serve_store() { ready server sc-streams -q "$@" --listen 127.0.0.1:0; }
 
 request() { # METHOD STREAM [CURL-OPTION]...
 	curl -fsS -X "$1" -H 'Content-Type: text/plain' "${@:3}" "http://127.0.0.1:$port/v1/stream/$2"
@@ -130,7 +130,7 @@ outcome() {
 }
 
 @test "beside a busy server on the same mount, every subcommand keeps its status" {
-	serve_store remote/st
+	serve_store remote/st --force-network-fs
 	fill long 20
 	request PUT s
 	start_load 500
@@ -149,7 +149,7 @@ outcome() {
 commit_waits() { grep -q -- "-> OFDLCK.*:$(stat -c %i remote/st/streams.mdb) " /proc/locks; }
 
 @test "a long stream that is trimmed or deleted on the same mount during verify is no fault" {
-	serve_store remote/st
+	serve_store remote/st --force-network-fs
 	for change in trim delete; do
 		fill $change 30
 		tail=$(sc-streams ls remote/st /v1/stream/$change | cut -d ' ' -f 2)

@@ -25,6 +25,7 @@ struct sc_restore_options {
 	bool detach;              /* allow the archive of a replicated log, and make a local log of it */
 	bool copy;                /* only read the archive: the log will not own it. URL may be the archive itself */
 	bool partial;             /* where there is a hole, take what is behind it (segments) or before it (the rest) */
+	bool force_network_fs;    /* as in struct sc_log_settings */
 	const char *backup;       /* or NULL: the log gets the access of this directory */
 	const char *command;      /* or NULL: how to resume, instead of sc-log restore --archive */
 	int64_t now_us;           /* 0 = the clock's */

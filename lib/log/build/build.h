@@ -82,11 +82,12 @@ int sc_build_empty(struct sc_build *b, const struct sc_log_point *start, struct 
 /*
  * A whole build at PATH from FROM, which others may append to, seal and trim meanwhile. The copy has
  * at least the rows that FROM had at the call, and assigns no offset below NEXT. COMMAND repeats it.
+ * With a NEXT of 0 it is a backup, which is allowed on any file system.
  * AMEND, unless it is NULL, may change the copy's records before any program can open it. It
  * gets the copy's next offset. Damage is SC_E_DATA, unless log.json or ACCEPTED gives its rows up.
  */
 int sc_build_copy(struct sc_log *from, const struct sc_ranges *accepted, const char *path, uint64_t next,
-		  const char *command,
+		  bool force_network_fs, const char *command,
 		  int (*amend)(const struct sc_log *copy, uint64_t next, struct sc_err *err), struct sc_err *err);
 
 #endif

@@ -11,6 +11,7 @@ struct sc_build {
 	struct sc_log log; /* its path, settings and buffers */
 	const char *tried;
 	const char *model; /* a directory, or NULL */
+	bool is_backup;    /* it will have no writers, so any file system will do */
 	struct sc_floor floor;     /* offset 0: not known yet */
 	struct sc_tier_names kept; /* the segments, from the newest */
 

@@ -504,20 +504,6 @@ TEST(read_only_user)
 	log_done();
 }
 
-TEST(network_file_systems)
-{
-	CHECK_STR(sc_netfs_name(0x6969), "NFS");
-	CHECK_STR(sc_netfs_name(0xff534d42), "CIFS");
-	CHECK_STR(sc_netfs_name(0xffffffffff534d42ull),
-		  "CIFS"); /* f_type is signed on some machines */
-	CHECK_STR(sc_netfs_name(0x65735546), "FUSE");
-	CHECK(sc_netfs_name(0xef53) == NULL);     /* ext4 */
-	CHECK(sc_netfs_name(0x01021994) == NULL); /* tmpfs */
-	CHECK(sc_netfs_name(0x9123683e) == NULL); /* btrfs */
-	CHECK(sc_netfs_name(0x58465342) == NULL); /* xfs */
-	CHECK(sc_netfs_name(0x794c7630) == NULL); /* overlay */
-}
-
 TEST(only_known_file_systems_are_local)
 {
 	CHECK(sc_netfs_type_is_local(0xef53));                /* ext4 */
@@ -525,9 +511,8 @@ TEST(only_known_file_systems_are_local)
 	CHECK(sc_netfs_type_is_local(0x794c7630));            /* overlayfs */
 	CHECK(!sc_netfs_type_is_local(0x6969));               /* NFS */
 	CHECK(!sc_netfs_type_is_local(0x65735546));           /* FUSE */
-	/* vboxsf is not local, and appends to it are not refused either. */
-	CHECK(!sc_netfs_type_is_local(0x786f4256));
-	CHECK(sc_netfs_name(0x786f4256) == NULL);
+	CHECK(!sc_netfs_type_is_local(0x786f4256));           /* vboxsf */
+	CHECK(sc_netfs_type_is_local(0xf15f));                /* eCryptfs */
 }
 
 TEST(create_refusals)
