@@ -58,6 +58,8 @@ struct sc_restore_report {
 };
 int sc_log_restore(const char *path, const char *url, const struct sc_restore_options *options,
 		   struct sc_restore_report *ret_report, struct sc_err *err);
+/* Whether the log at PATH is the owner of the archive at URL, and not behind it. False after any failure. */
+bool sc_log_owns_archive(const char *path, const char *url, const struct sc_store_settings *settings);
 /* Copies LOG, which may be in use, to the new directory PATH. The copy does not own the archive. */
 int sc_log_backup(struct sc_log *log, const char *path, struct sc_err *err);
 /*
