@@ -15,11 +15,14 @@
 #include "base/table.h"
 #include "json/jq/jq.h"
 
+struct sc_source;
+
 /* Stored as given: TEXT may be a message or a formatted line. */
 struct sc_latest_row {
 	struct sc_span text;
 	uint64_t offset;
 	int64_t time_us;
+	const struct sc_source *source; /* in a replay; otherwise NULL */
 };
 
 struct sc_latest {

@@ -531,3 +531,38 @@ displace() { sc-log restore -q other/t --archive archive >/dev/null 2>&1; }
 	done
 	wait_for -t 30 descriptors_below $((before + 4 * 8 * 3 + 1)) # they all close after a minute
 }
+
+# filters_agree STATUS OUTPUT OPTION...: each reader that has the options prints these lines, and names the same row if it fails.
+filters_agree() {
+	local reader readers=('sc-log read t' 'sc-catchup t' 'sc-catchup archive/t' "sc-sub $url/t --from 1 --until-end")
+
+	[[ $* == *--@(count|latest|unique)* ]] || readers+=('sc-log tail t')
+	for reader in "${readers[@]}"; do
+		# shellcheck disable=SC2086 # a command and its arguments
+		run "-$1" --separate-stderr $reader "${@:3}"
+		[[ ${output//$'\n'/ } == "$2" ]]
+		[[ $1 != 65 || $stderr == *"on row '2'"* ]]
+	done
+}
+
+@test "--filter gives the same lines and status in every reader" {
+	sc-log append -q --mirror t <<-'END'
+		[1,1700000001000000,{"k":"a", "d":[1,null,0.10]}]
+		[2,1700000002000000,{"k":"b","d":"text"}]
+		[3,1700000003000000,{"k":"b","d":[2,3]}]
+		[4,1700000004000000,{"k":"a","d":[]}]
+	END
+	sc-seal -q t --archive archive --force
+	serve server t
+	filters_agree 0 '[1,[1,null,0.10]] [2,"text"] [3,[2,3]] [4,[]]' --filter .d
+	filters_agree 0 '[1,{"k":"a", "d":[1,null,0.10]}] [4,{"k":"a","d":[]}]' --filter '.k == "a"'
+	filters_agree 0 '"a" "b" "b" "a"' --filter .k --payload
+	filters_agree 0 '[3,1700000003000000,2] [3,1700000003000000,3]' --filter '.d[]?' --where '.k == "b"' --times
+	filters_agree 0 '' --filter empty
+	filters_agree 0 '[1,"a"] [2,"b"]' --filter .k --unique .k
+	filters_agree 0 '[1,1] [1,2]' --filter '1, 2' --count 1
+	filters_agree 0 '[1,1] [1,2] [2,1] [2,2]' --filter '1, 2' --count 3
+	filters_agree 0 '[3,2] [3,3]' --filter '.d[]' --latest .k # row 2 is never filtered, and row 4 replaces row 1
+	filters_agree 65 '[1,3]' --filter '.d | length, (.[] | empty)'
+	filters_agree 78 '' --filter '.d |'
+}

@@ -37,8 +37,7 @@ REPEATED = "skipped"
 
 
 def is_accepted(case):
-    refusals = (case.filter != "no" and case.reader != "sub",
-                case.reader == "tail" and (case.unique or case.count or case.sink in ("exec", "exec-rows", "ack-fd")),
+    refusals = (case.reader == "tail" and (case.unique or case.count or case.sink in ("exec", "exec-rows", "ack-fd")),
                 case.outages and case.sink == "sc-pub",
                 case.fault == "restart" and case.reader != "sub" and case.sink != "sc-pub",
                 case.fault == "kill-consumer" and case.sink == "file")
