@@ -72,6 +72,21 @@ load ../lib/guide
 	[[ $output == *'use the full archive'* ]]
 }
 
+@test "zone names and local work on a system without time zone files" {
+	create_bare_root
+	unpack "$core"
+	[[ ! -e root/usr/share/zoneinfo ]]
+	printf '[null,"2024-07-01T%s:00Z",1]\n' 13:29 13:30 | in_bare_root sc-log append -q --create --mirror t
+	[[ $(in_bare_root sc-log read t --since '2024-07-01 09:30 America/New_York') == '[2,1]' ]]
+	[[ $(in_bare_root --setenv TZ Asia/Kathmandu sc-catchup t --until '2024-07-01 19:15 local') == '[1,1]' ]]
+	[[ $(in_bare_root sc-log read t --since '2024-07-01 13:30 local') == '[2,1]' ]]
+	run -64 in_bare_root sc-log read t --since 'today America/NewYork'
+	[[ $output == *'check its spelling'* ]]
+	rm -r "$top/share/sc/zoneinfo"
+	run -64 in_bare_root sc-log read t --since 'today America/New_York'
+	[[ $output == *'install tzdata'* ]]
+}
+
 @test "TLS trusts the file of each common distribution, and nobody without one" {
 	start_mocks
 	create_bare_root
