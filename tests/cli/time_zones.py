@@ -1,6 +1,6 @@
 """Compare --since with Python's zoneinfo, around every change of the clocks in some zones and years.
 
-The log t gets a row at each expected instant and another a microsecond earlier, so the first row that is read shows the exact result.
+The log t gets a row at each expected instant and another a microsecond earlier, so the first row read shows the exact result.
 """
 
 import os
