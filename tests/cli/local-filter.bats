@@ -1,5 +1,5 @@
 # --filter in the local readers, with the options that sc-sub lacks. readers-agree.bats compares them with sc-sub.
-# shellcheck disable=SC2016,SC2154 # the commands expand their own variables; run sets stderr
+# shellcheck disable=SC2016,SC2086,SC2154 # a reader is several words; the commands expand their own variables; run sets stderr
 
 load ../lib/common
 

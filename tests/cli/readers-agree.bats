@@ -533,6 +533,7 @@ displace() { sc-log restore -q other/t --archive archive >/dev/null 2>&1; }
 }
 
 # filters_agree STATUS OUTPUT OPTION...: each reader that has the options prints these lines, and names the same row if it fails.
+# shellcheck disable=SC2031 # run sets output here
 filters_agree() {
 	local reader readers=('sc-log read t' 'sc-catchup t' 'sc-catchup archive/t' "sc-sub $url/t --from 1 --until-end")
 
