@@ -70,8 +70,8 @@ usage() { # STATUS WORDS ARGUMENT...
 	usage 64 "cannot use --client-ca: it requires --cert and --key; specify a server certificate, or omit --client-ca" \
 		--client-ca x data
 	usage 64 "cannot serve prefix 'v1/': a prefix must begin and end with '/'; write it as in /v1/stream/" --listen :0 --prefix v1/ data
-	usage 64 "cannot serve CORS origin 'https://a.example, https://b.example': expected a single origin; use the form https://app.example.com, or * for all" \
-		--listen :0 --cors 'https://a.example, https://b.example' data
+	run -64 sc-streams --listen :0 --cors 'https://a.example, https://b.example' data
+	[[ $output == *"no browser sends the origin 'https://a.example, https://b.example'; write one origin"* ]]
 	run -64 --separate-stderr sc-streams --listen :0 --cors $'https://a.example\r\nX: y' data
 	usage 64 "cannot serve: --cors is empty; specify an origin, * for all, or none" --listen :0 --cors '' data
 	usage 64 "cannot serve log 'rows': expected NAME=LOG; specify a stream name and a log, such as trades=data/trades" --listen :0 --log rows data
