@@ -21,7 +21,7 @@ unusable() { scrape 200 "$2" && grep -x "sc_token_file_unusable $1" body; } # VA
 
 with_tokens() {
 	rm -f tokens
-	echo $old >tokens
+	echo "$old" >tokens
 	ready server "${ordinary[@]}" "$@" -l :0 --token-file tokens
 }
 
@@ -35,7 +35,7 @@ check_replacements() {
 		touch -r tokens new # neither the size nor the time shows the change
 		bash -c "$way"
 		wait_for unusable 0 $token
-		scrape 401 $former
+		scrape 401 "$former"
 		former=$token
 	done
 	has server.err "reloaded the token file 'tokens'"
@@ -50,24 +50,24 @@ check_unusable() {
 
 	with_tokens "$@"
 	echo 'a mistake' >>tokens
-	wait_for unusable 1 $old
+	wait_for unusable 1 "$old"
 	for mistake in 'echo raed new >tokens' ': >tokens' 'ln -sf missing tokens'; do
 		bash -c "$mistake"
 		kill -HUP "$pid"
-		wait_for scrape 503 $old
+		wait_for scrape 503 "$old"
 		rm tokens
-		echo $old >tokens
+		echo "$old" >tokens
 		kill -HUP "$pid"
-		wait_for unusable 0 $old
+		wait_for unusable 0 "$old"
 	done
-	echo $new >new
+	echo "$new" >new
 	install -m 0 new tokens
 	wait_for has server.err 'Permission denied'
-	wait_for scrape 503 $old
+	wait_for scrape 503 "$old"
 	request 200 /healthz
 	chmod 600 tokens
-	wait_for unusable 0 $new
-	scrape 401 $old
+	wait_for unusable 0 "$new"
+	scrape 401 "$old"
 }
 
 @test "an unusable token file shows in the metrics or refuses with 503, until it is repaired" {
@@ -95,19 +95,19 @@ secure_metric() { curl -fsS "${@:2}" "https://127.0.0.1:$port/metrics" | grep -x
 @test "a token file is read again after a failure that left it unchanged" {
 	with_tokens sc-serve t
 	prlimit --pid "$pid" --nofile=3:
-	echo $new >new
+	echo "$new" >new
 	mv new tokens
 	wait_for has server.err 'Too many open files'
 	prlimit --pid "$pid" --nofile=256:
-	wait_for unusable 0 $new
+	wait_for unusable 0 "$new"
 }
 
 @test "sc-broker watches its file of admin tokens too" {
-	echo admin $old >admins
+	echo admin "$old" >admins
 	with_tokens sc-broker --no-state --admin-token-file admins
 	handshake 101 /e "Authorization: Bearer $old"
 	: >admins
-	unusable 1 $old
+	unusable 1 "$old"
 	timeout "$SC_WAIT_S" grep -qa 'the token no longer allows this' <(head -c 35 <&"$socket")
 	stop server KILL
 }
