@@ -111,24 +111,27 @@ put() { curl -fsS -X PUT -d x "http://127.0.0.1:$port/v1/stream/$1"; }
 	unchanged before
 }
 
+appended_or_ended() { lines appender.out "$1" || ! running appender; }
+
 @test "two appenders, a sealer and a follower lose and repeat nothing through 200 kills" {
-	local calls=(fdatasync pwrite64 flock) i call
+	local calls=(fdatasync pwrite64 flock) round call
 
 	mount_ntfs
 	sc-log create --force-network-fs --journal-size 4K m/t
 	start follower sc-log read -f m/t --from 1
 	start sealer sc-seal -q m/t --watch --interval 200ms --age 200ms
 	start_appender m/t
-	for ((i = 1; i <= 200; i++)); do
+	for ((round = 1; round <= 200; round++)); do
 		# The victim dies before its sync, in a write, or at a lock. If it has too few such calls, it dies at its exit.
-		call=${calls[i % 3]}
-		run -137 killed_at "$call" $((1 + i / 3 % 3)) -e inject=exit_group:signal=KILL sc-log append m/t <<<"-$i"
-		[[ $output != \[* ]] || echo "${output%,*},-$i]" >>acknowledged
+		call=${calls[round % 3]}
+		run -137 killed_at "$call" $((1 + round / 3 % 3)) -e inject=exit_group:signal=KILL sc-log append m/t <<<"-$round"
+		[[ $output != \[* ]] || echo "${lines[0]}" >>acknowledged
 		# Sometimes a new process rebuilds the index first, and sometimes the running one overwrites the commit.
-		((i % 4 == 0)) || sc-log append m/t </dev/null
-		say appender "$i"
-		wait_for lines appender.out "$i"
-		if ((i % 20 == 0)); then
+		((round % 4 == 0)) || sc-log append m/t </dev/null
+		say appender "$round"
+		wait_for appended_or_ended "$round"
+		running appender || { cat appender.err; false; }
+		if ((round % 20 == 0)); then
 			stop sealer KILL
 			[[ $ended == 137 ]]
 			start sealer sc-seal -q m/t --watch --interval 200ms --age 200ms
@@ -136,7 +139,7 @@ put() { curl -fsS -X PUT -d x "http://127.0.0.1:$port/v1/stream/$1"; }
 	done
 	finish_appender
 	stop sealer
-	awk -F, '{ print $1 "," NR "]" }' appender.out >>acknowledged
+	cat appender.out >>acknowledged
 	sc-log read m/t >stored
 	run -1 grep -vxFf stored acknowledged
 	[[ -z $(cut -d, -f2 stored | sort | uniq -d) ]]

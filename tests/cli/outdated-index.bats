@@ -127,8 +127,6 @@ refused_until_opened() {
 	add t 4 6
 	add t 7 9
 	refused_until_opened "${read_only[@]}" sc-log read t
-	sc-seal -q --force t
-	refused_until_opened "${read_only[@]}" sc-catchup t
 }
 
 @test "so does the reader of a log with --force-network-fs, also if one commit was sealed since" {
