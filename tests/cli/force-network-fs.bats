@@ -118,6 +118,24 @@ archive_log() {
 	accepts_row t
 }
 
+@test "a new replica and a moved one, while another process leads" {
+	local store=file://$PWD/bucket
+
+	[[ -e $SC_SLATEDB ]] || skip 'SlateDB is not installed'
+	mkdir bucket
+	sc-log create --store "$store" a/t
+	start_appender a/t --store "$store"
+	commit 1
+	sc-log replicate -q --once --store "$store" moved/t
+	for replica in new/t moved/t; do
+		refused sc-log replicate --once --store "$store" "$replica"
+		follow_advice
+		"${unknown[@]}" sc-log replicate -q --once --store "$store" "$replica"
+		prints <(rows 1 1) sc-log read "$replica"
+	done
+	commit 2
+}
+
 # serves STREAM COMMAND...: the server creates STREAM.
 serves() {
 	ready server "${unknown[@]}" "${@:2}" -q --listen 127.0.0.1:0
