@@ -3,7 +3,7 @@
 #
 # Each case builds a log of four batches, with a gap or a deleted file before, at or after the boundary below which only
 # the archive has rows. Every reader then starts at each offset of interest and is compared with what the case declares.
-# shellcheck disable=SC2154 # common.bash sets url, port and pid
+# shellcheck disable=SC2030,SC2031,SC2154 # common.bash sets url, port and pid; each run sets output
 
 load ../lib/common
 
@@ -533,7 +533,6 @@ displace() { sc-log restore -q other/t --archive archive >/dev/null 2>&1; }
 }
 
 # filters_agree STATUS OUTPUT OPTION...: each reader that has the options prints these lines, and names the same row if it fails.
-# shellcheck disable=SC2031 # run sets output here
 filters_agree() {
 	local reader readers=('sc-log read t' 'sc-catchup t' 'sc-catchup archive/t' "sc-sub $url/t --from 1 --until-end")
 
