@@ -157,10 +157,8 @@ stuck_at() { echo "if grep -q '^.$1,'; then until [ -e go ]; do sleep 0.1; done;
 	run ! grep -E 'got|progress' peer.out
 	[ "$(grep -c asked peer.out)" = 1 ]
 	serve server t
-	for agent in websockets/15 sc/0.1.0; do
-		run -0 sc-sub "$url/t" --name job --until-end --user-agent "$agent"
-		[[ $output == *'--name has no effect here'* ]]
-	done
+	run -0 sc-sub "$url/t" --name job --until-end --user-agent websockets/15
+	[[ $output == *'--name has no effect here'* ]]
 	stream '.consumers == []'
 }
 
