@@ -1,11 +1,14 @@
 /*
- * json/jq/jq_time.c: the parts of mktime, strftime and strflocaltime that depend on the time zone.
+ * json/jq/jq_time.c: the parts of jq's time functions that depend on the time zone.
  *
  * A broken-down time of jq has no zone, and libjq 1.6 passes it to the C library as local standard
- * time. That is wrong for UTC, and for local time in summer.
+ * time. That is wrong for UTC, and for local time in summer. The results of localtime, and of
+ * strptime with a zone, carry a tag, so that the function for the other zone cannot mislabel them.
  */
+#include <ctype.h>
 #include <limits.h>
 #include <math.h>
+#include <strings.h>
 #include <time.h>
 
 #include "json/jq/jq_internal.h"
@@ -54,6 +57,38 @@ jv sc_jq_mktime(jv value)
 	return valid ? jv_number((double)seconds) : jv_null();
 }
 
+jv sc_jq_tag_time(jv time, enum sc_jq_tag zone)
+{
+	jv year = jv_array_get(jv_copy(time), 0);
+
+	year.offset = (unsigned short)zone;
+	return jv_array_set(time, 0, year);
+}
+
+bool sc_jq_is_time_in(jv time, enum sc_jq_tag zone)
+{
+	jv year = jv_get_kind(time) == JV_KIND_ARRAY ? jv_array_get(jv_copy(time), 0) : jv_null();
+	const bool tagged = jv_get_kind(year) == JV_KIND_NUMBER && year.offset == zone;
+
+	jv_free(year);
+	return tagged;
+}
+
+/* The first conversion in FORMAT that ends with one of LETTERS; empty if there is none. */
+static struct sc_span find_conversion(const char *format, const char *letters)
+{
+	for (const char *p = strchr(format, '%'); p;) {
+		const char *letter = p + 1 + strspn(p + 1, "_-+^#0123456789EO");
+
+		if (!*letter)
+			break;
+		if (strchr(letters, *letter))
+			return sc_span(p, (size_t)(letter + 1 - p));
+		p = strchr(letter + 1, '%');
+	}
+	return SC_SPAN("");
+}
+
 /* Appends the result of a CONVERSION such as "%z", or the conversion itself if that fails. */
 static jv append_converted(jv out, struct sc_span conversion, jv value, bool local)
 {
@@ -86,20 +121,82 @@ jv sc_jq_expand_zone(jv arguments)
 	const char *rest = jv_get_kind(format) == JV_KIND_STRING ? jv_string_value(format) : "";
 	jv out = jv_string("");
 
-	for (const char *p = strchr(rest, '%'); p;) {
-		const char *letter = p + 1 + strspn(p + 1, "_-+^#0123456789EO");
-
-		if (!*letter)
+	for (struct sc_span found; (found = find_conversion(rest, "szZ")).len;) {
+		if (!local && sc_jq_is_time_in(value, SC_JQ_LOCAL)) {
+			jv_free(out);
+			out = jv_invalid_with_msg(jv_string("strftime would label the result of "
+							    "localtime as UTC; use strflocaltime"));
 			break;
-		if (strchr("szZ", *letter)) {
-			out = jv_string_append_buf(out, rest, (int)(p - rest));
-			rest = letter + 1;
-			out = append_converted(out, sc_span(p, (size_t)(rest - p)), value, local);
 		}
-		p = strchr(letter + 1, '%');
+		out = jv_string_append_buf(out, rest, (int)(found.data - rest));
+		out = append_converted(out, found, value, local);
+		rest = found.data + found.len;
 	}
-	out = jv_string_append_str(out, rest);
+	if (jv_is_valid(out))
+		out = jv_string_append_str(out, rest);
 	jv_free(format);
 	jv_free(value);
 	return out;
+}
+
+/* Sets the offset of TM from what %Z matches in TEXT, which strptime skips. False for a name like EST. */
+static bool read_zone_name(const char *text, const char *format, struct tm *tm)
+{
+	const struct sc_span conversion = find_conversion(format, "Z");
+	jv before = jv_string_sized(format, (int)(conversion.data - format));
+	const char *name = strptime(text, jv_string_value(before), tm), *rest;
+
+	jv_free(before);
+	if (!name)
+		return false;
+	name += strspn(name, " \t\n");
+	rest = name + (strncasecmp(name, "UTC", 3) && strncasecmp(name, "GMT", 3) ? 0 : 3);
+	if (rest == name && *name)
+		rest = strptime(name, "%z", tm);
+	return rest && !isalnum((unsigned char)*rest) && *rest != '+' && *rest != '-' &&
+	       *rest != ':';
+}
+
+/* Consumes TIME, a broken-down time that is OFFSET_S ahead of UTC. */
+static jv to_utc(jv time, long offset_s)
+{
+	time_t seconds;
+	struct tm tm;
+
+	if (offset_s && to_seconds(time, false, &seconds) &&
+	    gmtime_r(&(time_t){ seconds - offset_s }, &tm)) {
+		const double fields[] = { tm.tm_year + 1900.0, tm.tm_mon, tm.tm_mday, tm.tm_hour,
+					  tm.tm_min,           tm.tm_sec, tm.tm_wday, tm.tm_yday };
+
+		for (int i = 0; i < (int)SC_COUNT(fields); i++)
+			time = jv_array_set(time, i, jv_number(fields[i]));
+	}
+	return sc_jq_tag_time(time, SC_JQ_UTC);
+}
+
+jv sc_jq_apply_zone(jv arguments)
+{
+	jv input = jv_array_get(jv_copy(arguments), 0), given = jv_array_get(jv_copy(arguments), 1);
+	jv time = jv_array_get(arguments, 2);
+	const char *text = jv_string_value(input), *format = jv_string_value(given);
+	struct tm tm = { 0 };
+
+	if (find_conversion(format, "sz").len) {
+		strptime(text, format, &tm);
+		time = to_utc(time, tm.tm_gmtoff);
+	} else if (find_conversion(format, "Z").len) {
+		if (read_zone_name(text, format, &tm)) {
+			time = to_utc(time, tm.tm_gmtoff);
+		} else {
+			jv_free(time);
+			time = jv_invalid_with_msg(
+				jv_string("strptime cannot apply the name of a zone other than "
+					  "UTC; replace it "
+					  "with its offset, as in sub(\"EST\"; \"-05:00\"), and "
+					  "use fromdate or %z"));
+		}
+	}
+	jv_free(given);
+	jv_free(input);
+	return time;
 }
