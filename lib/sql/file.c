@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "sql/file.h"
+#include "sql/numbers.h"
 
 static bool is_taken(const struct sc_db_text *taken, const char *name,
 		     int (*compare)(const char *, const char *))
@@ -65,7 +66,8 @@ static int load(struct sc_sql_file *f, const char *query, struct sc_err *err)
 		f->view->parquet_file = f->location;
 		sc_db_putf(&f->select, "FROM read_parquet('" SC_SQL_FD_DIR "%d')", f->fd);
 		sc_db_putf(&check, "FROM parquet_schema('" SC_SQL_FD_DIR "%d')", f->fd);
-		return sc_db_run_text(f->sql->db, &check, "cannot read", NULL, err);
+		rc = sc_db_run_text(f->sql->db, &check, "cannot read", NULL, err);
+		return rc < 0 ? rc : sc_sql_file_sample(f, err);
 	}
 	if (!start.len || strcasestr(name, ".jsonl") ||
 	    (!strcasestr(name, ".csv") &&
@@ -75,18 +77,20 @@ static int load(struct sc_sql_file *f, const char *query, struct sc_err *err)
 	return sc_sql_csv_load(f, err);
 }
 
-static int create_view(struct sc_sql_file *f, const char *name, const struct sc_selection *rows,
+static int create_view(const struct sc_sql_view *view, const struct sc_selection *rows,
 		       struct sc_err *err)
 {
 	const struct sc_range *r = &rows->range;
 	struct sc_db_text text = SC_DB_TEXT;
 
-	if (f->foreign_offsets && (r->from || r->to_given || rows->last))
+	if (view->foreign_offsets && (r->from || r->to_given || rows->last))
 		return SC_E_USAGE;
 	sc_db_putf(&text, "CREATE VIEW ");
-	sc_db_put_name(&text, name);
-	sc_db_putf(&text, " AS WITH r AS NOT MATERIALIZED (%.*s) FROM r WHERE true",
-		   (int)f->select.bytes.len, f->select.bytes.data);
+	sc_db_put_name(&text, view->name);
+	sc_db_putf(&text, " AS WITH r AS NOT MATERIALIZED (%.*s) ", (int)view->select.bytes.len,
+		   view->select.bytes.data);
+	sc_numbers_put_select(view, &text);
+	sc_db_putf(&text, "FROM r WHERE true");
 	if (r->from || r->to_given)
 		sc_db_putf(&text, " AND " SC_COLUMNS_OFFSET " BETWEEN %" PRIu64 " AND %" PRIu64,
 			   r->from, r->to_given ? r->to : INT64_MAX);
@@ -99,8 +103,27 @@ static int create_view(struct sc_sql_file *f, const char *name, const struct sc_
 			   " AND " SC_COLUMNS_OFFSET " IN (SELECT " SC_COLUMNS_OFFSET
 			   " FROM r ORDER BY 1 DESC LIMIT %" PRId64 ")",
 			   rows->last);
-	text.failed |= f->select.failed;
-	return sc_db_run_text(f->sql->db, &text, "cannot read", NULL, err);
+	text.failed |= view->select.failed;
+	return sc_db_run_text(view->sql->db, &text, "cannot read", NULL, err);
+}
+
+int sc_sql_file_define(struct sc_sql_view *view, struct sc_err *err)
+{
+	const struct sc_sql_options *o = view->sql->options;
+	const char *location = o->inputs[view - view->sql->views].location;
+
+	if (create_view(view, &o->rows, err) == 0)
+		return 0;
+	if (create_view(view, &(struct sc_selection){ 0 }, err) < 0)
+		return sc_err_on(err, "input", location);
+	sc_err_set(err, SC_E_USAGE, "cannot select rows of",
+		   "the options need one log's offsets, or append times");
+	sc_err_on(err, "input", location);
+	if (o->input_count == 1)
+		return sc_err_next(err, "use WHERE instead, or pipe in `sc-log read --times`");
+	sc_err_next(err, "all its rows are in the view; select them with WHERE");
+	sc_sql_warn(view->sql, err);
+	return 0;
 }
 
 int sc_sql_file_open(struct sc_sql *sql, size_t index, const char *query, struct sc_err *err)
@@ -121,19 +144,8 @@ int sc_sql_file_open(struct sc_sql *sql, size_t index, const char *query, struct
 	rc = sc_sql_source_open(&f, err);
 	if (rc == 0)
 		rc = load(&f, query, err);
-	if (rc == 0 && create_view(&f, input->name, &sql->options->rows, err) < 0 &&
-	    (rc = create_view(&f, input->name, &(struct sc_selection){ 0 }, err)) == 0) {
-		sc_err_set(err, SC_E_USAGE, "cannot select rows of",
-			   "the options need one log's offsets, or append times");
-		if (sql->options->input_count == 1)
-			rc = sc_err_next(err,
-					 "use WHERE instead, or pipe in `sc-log read --times`");
-		else
-			sc_sql_file_warn(&f, err,
-					 "all its rows are in the view; select them with WHERE");
-	}
 	view->file_fd = f.fd;
 	sc_bytes_done(&f.unread);
-	sc_bytes_done(&f.select.bytes);
+	view->select = f.select;
 	return rc < 0 ? sc_err_on(err, "input", input->location) : 0;
 }

@@ -15,7 +15,6 @@ struct sc_sql_file {
 	int fd; /* the operand, or an unlinked file with its latest conversion */
 	bool copied; /* it is the latter */
 	bool piped, at_end;
-	bool foreign_offsets;   /* they are null or from several logs, so they select no range */
 	struct sc_bytes unread; /* by the current filter; between filters, the start of the content */
 	struct sc_db_text select;
 };
@@ -35,6 +34,9 @@ int sc_sql_source_filter(struct sc_sql_file *file, sc_sql_filter *filter, void *
 /* file_json.c, file_csv.c: these check every row, and append a query for them to file->select. */
 int sc_sql_json_load(struct sc_sql_file *file, const char *query, struct sc_err *err);
 int sc_sql_csv_load(struct sc_sql_file *file, struct sc_err *err);
+
+/* file_sample.c: checks the script against the strings in the first rows of file->select. */
+int sc_sql_file_sample(struct sc_sql_file *file, struct sc_err *err);
 
 /* The first columns of the table function over JSON Lines. The rows' members follow them. */
 enum { SC_FILE_OFFSET, SC_FILE_TIME, SC_FILE_LOG, SC_FILE_MSG, SC_FILE_PARTS };

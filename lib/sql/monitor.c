@@ -92,23 +92,12 @@ void sc_sql_show_download(struct sc_sql *sql, uint64_t done, uint64_t total)
 	pthread_mutex_unlock(&sql->terminal);
 }
 
-static void report(struct sc_sql *sql, void (*print)(const struct sc_err *),
-		   const struct sc_err *warning)
+void sc_sql_warn(struct sc_sql *sql, const struct sc_err *warning)
 {
 	pthread_mutex_lock(&sql->terminal);
 	sc_progress_clear(&sql->progress);
-	print(warning);
+	sql->options->store.warn(warning);
 	pthread_mutex_unlock(&sql->terminal);
-}
-
-void sc_sql_warn(struct sc_sql *sql, const struct sc_err *warning)
-{
-	report(sql, sql->options->store.warn, warning);
-}
-
-void sc_sql_alert(struct sc_sql *sql, const struct sc_err *warning)
-{
-	report(sql, sql->options->alert, warning);
 }
 
 int sc_sql_write(void *arg, struct sc_span data, struct sc_err *err)

@@ -4,7 +4,7 @@
  * DuckDB formats every scalar. Nested values are assembled around those scalars, because its
  * to_json widens a FLOAT, rounds a DECIMAL and writes a bare NaN.
  */
-#include "sql/sql_internal.h"
+#include "sql/numbers.h"
 
 static void put_json(struct sc_db_text *text, const char *value, duckdb_logical_type type);
 
@@ -164,6 +164,21 @@ static void put_float(struct sc_db_text *text, const char *value, const char *qu
 	sc_db_putf(text, " WHEN %s < 0 THEN '%s-Infinity%s' END", value, quote, quote);
 }
 
+static void put_decimal(struct sc_db_text *text, const char *value, duckdb_logical_type type)
+{
+	const bool may_be_cast = sc_duckdb.decimal_scale(type) >= SC_NUMBERS_SCALE &&
+				 sc_duckdb.decimal_width(type) >= SC_NUMBERS_DIGITS &&
+				 sc_duckdb.decimal_width(type) > sc_duckdb.decimal_scale(type);
+
+	if (may_be_cast) /* omit the zeros that the cast of a quoted number has added */
+		sc_db_putf(text,
+			   "if(getvariable('has_casts'), rtrim(rtrim(%1$s::VARCHAR, '0'), '.'), "
+			   "%1$s::VARCHAR)",
+			   value);
+	else /* a type without integer digits prints as .5 */
+		sc_db_putf(text, "regexp_replace(%s::VARCHAR, '^(-?)\\.', '\\10.')", value);
+}
+
 static void put_json(struct sc_db_text *text, const char *value, duckdb_logical_type type)
 {
 	duckdb_type id = sc_duckdb.get_type_id(type);
@@ -187,8 +202,8 @@ enum sc_print_kind sc_sql_render(struct sc_db_text *text, const char *value,
 	case DUCKDB_TYPE_DOUBLE:
 		put_float(text, value, "");
 		break;
-	case DUCKDB_TYPE_DECIMAL: /* a type without integer digits prints as .5 */
-		sc_db_putf(text, "regexp_replace(%s::VARCHAR, '^(-?)\\.', '\\10.')", value);
+	case DUCKDB_TYPE_DECIMAL:
+		put_decimal(text, value, type);
 		break;
 	case DUCKDB_TYPE_TIMESTAMP_TZ_NS: /* strftime garbles text after nanoseconds */
 		sc_db_putf(text,

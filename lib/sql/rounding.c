@@ -1,223 +1,263 @@
-/* rounding.c: the text that a script equates with a number, and its path in a row. */
-#include "sql/rounding.h"
+/*
+ * rounding.c: DuckDB converts text or JSON to the type of the number that it is compared with, so
+ * '0.004' equals 0. Where a trial shows that the two meet, the number gets a type that has fractions.
+ */
+#include <stdlib.h>
 
-#include <sys/param.h>
+#include "base/sys.h"
+#include "sql/edit.h"
 
-#define EQUALITY "= == <> !="
-#define BINDS_TIGHTER "+ - * / % | : . ["
-#define EXTRACT_TEXT "json_extract_string json_extract_path_text"
-#define NO_ROUNDING SIZE_MAX /* in place of a number of decimals */
+#define TO_DOUBLE "sc_double"
+#define TO_DECIMAL "sc_decimal" /* keeps long integers exact, and a DOUBLE as it is */
+#define DEFINE "CREATE OR REPLACE TEMP MACRO "
+#define MACROS DEFINE TO_DOUBLE "(n) AS n::DOUBLE;" DEFINE TO_DECIMAL "(n) AS n + 0::DECIMAL(38,18)"
+#define DOUBLE_DIGITS 15
+#define TEXT_TYPES "VARCHAR TEXT STRING CHAR JSON"
+#define NO_TEXT "count sum avg len length abs round now sc_time sc_offset TRUE FALSE NULL INTERVAL"
 
-static bool is_digits(const struct sc_edit *e, size_t at)
+/* Two operands that are compared, of which the first may be text and the second a number. */
+struct meeting {
+	struct sc_operand text, number;
+	bool is_constant; /* the number, and a DOUBLE can hold it */
+	bool decided, widens;
+};
+
+struct meetings {
+	struct sc_edit *e;
+	struct meeting *items;
+	size_t count, capacity;
+};
+
+/* The digits of the operand, if it is a constant number; otherwise 0. */
+static size_t constant_digits(const struct sc_edit *e, struct sc_operand operand)
 {
-	uint64_t value;
+	size_t digits = 0;
 
-	return at < e->count && e->tokens[at].text.kind == SC_SQL_NUMBER &&
-	       sc_u64_parse(e->tokens[at].text.inner, &value);
-}
-
-/* The decimals of the operand that ends with LAST, if it is a constant or an integer field. */
-static size_t decimals_until(struct sc_trace *t, size_t last)
-{
-	const struct sc_edit *e = &t->script;
-	struct sc_traced value = sc_trace_value(t, last);
-	bool is_integer = value.column && (value.column->type == SC_COL_INT64 ||
-					   value.column->type == SC_COL_INT32);
-	size_t first = is_integer ? value.first : last, decimals = 0;
-
-	if (!is_integer && !is_digits(e, last))
-		return NO_ROUNDING;
-	if (!is_integer && sc_edit_is(e, last - 1, ".")) {
-		decimals = e->tokens[last].text.inner.len;
-		first -= 1 + is_digits(e, last - 2);
+	for (size_t at = operand.first; at <= operand.last; at++) {
+		if (e->tokens[at].text.kind == SC_SQL_NUMBER)
+			digits += e->tokens[at].text.inner.len;
+		else if (!sc_edit_is(e, at, ". + - ( )"))
+			return 0;
 	}
-	if (sc_edit_is(e, first - 1, "+ -") && !sc_edit_ends_operand(e, first - 2))
-		first--;
-	if (sc_edit_is(e, first - 1, BINDS_TIGHTER " -> ->>") ||
-	    sc_edit_is(e, last + 1, BINDS_TIGHTER))
-		return NO_ROUNDING;
-	return decimals;
+	return digits;
 }
 
-/* The same for the operand that begins with FIRST. */
-static size_t decimals_from(struct sc_trace *t, size_t first)
+/* The type of the cast that the operand ends with, or 0. */
+static size_t cast_type(const struct sc_edit *e, struct sc_operand operand)
 {
-	const struct sc_edit *e = &t->script;
-	size_t last = first + sc_edit_is(e, first, "+ - .");
+	size_t type = operand.last;
 
-	while (sc_edit_is(e, last + 1, "."))
-		last += 2;
-	return last < e->end ? decimals_until(t, last) : NO_ROUNDING;
+	if (sc_edit_is(e, operand.first, "CAST TRY_CAST") && sc_edit_is(e, type, ")"))
+		type--;
+	if (sc_edit_is(e, type, ")")) /* as in DECIMAL(18,8) */
+		type = sc_edit_back(e, type);
+	if (sc_edit_is(e, type - 1, "AS") ||
+	    (sc_edit_is(e, type - 1, ":") && sc_edit_is(e, type - 2, ":")))
+		return type;
+	return 0;
 }
 
-static size_t decimals_in_list(struct sc_trace *t, size_t open)
+/* These two only spare trials. */
+static bool may_be_text(const struct sc_edit *e, struct sc_operand operand)
 {
-	const struct sc_edit *e = &t->script;
-	size_t decimals = decimals_from(t, open + 1);
+	size_t type = cast_type(e, operand);
 
-	for (size_t at = open + 1; at < e->tokens[open].pair; at = sc_edit_skip(e, at))
-		if (sc_edit_is(e, at, ","))
-			decimals = MAX(decimals, decimals_from(t, at + 1));
-	return decimals;
+	for (size_t at = operand.first; at <= operand.last; at = sc_edit_skip(e, at))
+		if (sc_edit_is(e, at, "+ - * / %") && !sc_edit_is(e, operand.first, "CASE") &&
+		    !sc_edit_is(e, at - 1, "-> ->> >"))
+			return false;
+	return (!type || sc_edit_is(e, type, TEXT_TYPES)) && !constant_digits(e, operand) &&
+	       !sc_edit_is(e, operand.first, NO_TEXT);
 }
 
-static bool is_argument_of(const struct sc_edit *e, size_t first, size_t last, const char *names)
+static bool may_round(const struct sc_edit *e, struct sc_operand operand)
 {
-	return sc_edit_is(e, first - 2, names) && sc_edit_is(e, first - 1, "(") &&
-	       sc_edit_is(e, last + 1, ",");
+	return !sc_edit_is(e, cast_type(e, operand),
+			   "DOUBLE FLOAT REAL HUGEINT DATE TIMESTAMPTZ") &&
+	       !sc_edit_is(e, operand.first, "TRUE FALSE NULL now sc_time");
 }
 
-/* The decimals of the number that the tokens FIRST to LAST are equated with. */
-static size_t equated_decimals(struct sc_trace *t, size_t first, size_t last)
+static bool is_string(const struct sc_edit *e, struct sc_operand operand)
 {
-	const struct sc_edit *e = &t->script;
-	size_t word = last + 1 + sc_edit_is(e, last + 1, "IS");
-	bool is_case = sc_edit_is(e, first - 1, "CASE") && sc_edit_is(e, last + 1, "WHEN");
-	bool is_enclosed = sc_edit_is(e, first - 1, "(") && sc_edit_is(e, last + 1, ")");
-
-	if (is_enclosed && !sc_edit_ends_operand(e, first - 2))
-		return equated_decimals(t, first - 1, last + 1);
-	if (sc_edit_is(e, first - 1, "|") || sc_edit_is(e, last + 1, BINDS_TIGHTER))
-		return NO_ROUNDING;
-	if (is_case || sc_edit_is(e, last + 1, EQUALITY) ||
-	    is_argument_of(e, first, last, "nullif"))
-		return decimals_from(t, last + 2);
-	word += sc_edit_is(e, word, "NOT");
-	if (sc_edit_is(e, word, "DISTINCT") && sc_edit_is(e, word + 1, "FROM"))
-		return decimals_from(t, word + 2);
-	if (sc_edit_is(e, word, "IN") && sc_edit_is(e, word + 1, "("))
-		return decimals_in_list(t, word + 1);
-	return sc_edit_is(e, first - 1, EQUALITY) ? decimals_until(t, first - 2) : NO_ROUNDING;
+	return operand.first == operand.last && e->tokens[operand.first].text.kind == SC_SQL_STRING;
 }
 
-/* The trace ends at a JSON path, so this follows its alias, unless that is defined twice. */
-static size_t alias_decimals(struct sc_trace *t, const struct sc_rounding *r)
+/* IN_LIST: other numbers share the type of this one, and may be longer. */
+static void add(struct meetings *m, struct sc_operand text, struct sc_operand number, bool in_list)
 {
-	const struct sc_edit *e = &t->script;
-	size_t alias = r->last + 1 + sc_edit_is(e, r->last + 1, "AS"), decimals = NO_ROUNDING;
+	const struct sc_edit *e = m->e;
+	size_t digits;
 
-	if (e->tokens[alias].text.kind != SC_SQL_NAME || !sc_edit_is_new_name(e, alias) ||
-	    !sc_edit_is(e, r->first - 1, "SELECT DISTINCT ,"))
-		return NO_ROUNDING;
-	for (size_t at = 1; at < e->end; at++) {
-		if (at == alias || e->tokens[at].text.kind != SC_SQL_NAME ||
-		    !sc_span_equal(e->tokens[at].text.inner, e->tokens[alias].text.inner))
+	if (text.first > text.last || number.first > number.last || is_string(e, text) ||
+	    is_string(e, number) || !may_be_text(e, text) || !may_round(e, number))
+		return;
+	digits = constant_digits(e, number);
+	if (digits > DOUBLE_DIGITS && number.last - number.first < 2)
+		return; /* an id */
+	if (SC_ARRAY_RESERVE(m->items, m->capacity, m->count + 1) < 0)
+		sc_edit_nomem(m->e);
+	else
+		m->items[m->count++] = (struct meeting){
+			text, number, .is_constant = digits && digits <= DOUBLE_DIGITS && !in_list
+		};
+}
+
+static void add_pair(struct meetings *m, struct sc_operand left, struct sc_operand right)
+{
+	add(m, left, right, false);
+	add(m, right, left, false);
+}
+
+/* One item gives its type to the whole list at OPEN. */
+static void add_list(struct meetings *m, struct sc_operand left, size_t open)
+{
+	const struct sc_edit *e = m->e;
+	struct sc_operand shortest = sc_operand_after(e, open), item = shortest;
+	bool has_long = false;
+
+	for (size_t at = open; sc_edit_is(e, at, "( ,"); at = item.last + 1) {
+		size_t digits = constant_digits(e, item = sc_operand_after(e, at));
+
+		if (digits && digits <= DOUBLE_DIGITS)
+			shortest = item;
+		else
+			has_long = true;
+		add(m, item, left, false);
+	}
+	add(m, left, shortest, has_long);
+}
+
+/* As in CASE x WHEN 0. */
+static void add_case(struct meetings *m, size_t at)
+{
+	const struct sc_edit *e = m->e;
+	const struct sc_operand subject = sc_operand_after(e, at);
+
+	for (size_t depth = 1; depth && (at = sc_edit_skip(e, at)) < e->end;) {
+		depth += sc_edit_is(e, at, "CASE");
+		depth -= sc_edit_is(e, at, "END");
+		if (depth == 1 && sc_edit_is(e, at, "WHEN"))
+			add_pair(m, subject, sc_operand_after(e, at));
+	}
+}
+
+static void add_operator(struct meetings *m, size_t at)
+{
+	const struct sc_edit *e = m->e;
+	const size_t start = at - sc_edit_is(e, at - 1, "NOT");
+
+	if (sc_edit_is(e, at, SC_EDIT_COMPARISONS) && !sc_edit_is(e, at - 1, "| :")) {
+		add_pair(m, sc_operand_before(e, at), sc_operand_after(e, at));
+	} else if (sc_edit_is(e, at, "BETWEEN")) {
+		add_pair(m, sc_operand_before(e, start), sc_operand_after(e, at));
+	} else if (sc_edit_is(e, at, "DISTINCT") && sc_edit_is(e, start - 1, "IS")) {
+		add_pair(m, sc_operand_before(e, start - 1), sc_operand_after(e, at + 1));
+	} else if (sc_edit_is(e, at, "IN") && sc_edit_is(e, at + 1, "(") &&
+		   !e->tokens[at + 1].opens_query) {
+		add_list(m, sc_operand_before(e, start), at + 1);
+	} else if (sc_edit_is(e, at, "nullif") && sc_edit_is(e, at + 1, "(")) {
+		struct sc_operand value = sc_operand_after(e, at + 1);
+
+		add(m, value, sc_operand_after(e, value.last + 1), false);
+	} else if (sc_edit_is(e, at, "CASE")) {
+		add_case(m, at);
+	}
+}
+
+/* Whether the meeting I is decided together with FIRST, as GROUP BY needs for equal expressions. */
+static bool is_twin(const struct meetings *m, size_t first, size_t i)
+{
+	const struct meeting *a = &m->items[first], *b = &m->items[i];
+
+	return !b->decided && sc_operand_same(m->e, a->text, b->text) &&
+	       ((a->is_constant && b->is_constant) || sc_operand_same(m->e, a->number, b->number));
+}
+
+/* A trial of the meeting FIRST and its twins before END: whether they all have text, or else a number. */
+static bool all_have(struct meetings *m, size_t first, size_t end, bool text)
+{
+	struct sc_edit *e = m->e;
+	struct sc_edit_token *saved = sc_edit_save(e);
+	bool valid;
+
+	for (size_t i = first; i < end; i++) {
+		const struct meeting *x = &m->items[i];
+
+		if (!is_twin(m, first, i))
 			continue;
-		if (sc_edit_is_new_name(e, at))
-			return NO_ROUNDING;
-		decimals = MIN(decimals, equated_decimals(t, sc_edit_path(e, at), at));
+		sc_operand_wrap(e, x->text, text ? "lower" : "+");
+		if (text) /* unlike text, JSON can be ordered with a number */
+			sc_operand_wrap(e, x->text, "json");
+		if (!x->is_constant)
+			sc_operand_wrap(e, x->number, "abs");
 	}
-	return decimals;
+	sc_edit_add_pivot_values(e);
+	valid = sc_edit_binds(e);
+	e->trials--; /* a statement may have any number of comparisons */
+	sc_edit_restore(e, saved);
+	return valid;
 }
 
-static void add_step(struct sc_rounding *r, struct sc_span text, bool is_key)
+/* Equal spellings can have different types in different parts of a statement. */
+static void decide(struct meetings *m, size_t first)
 {
-	struct sc_rounding_step step = { .index = SC_ROUNDING_EACH };
-	uint64_t index;
+	size_t twins = 0;
+	bool widens = all_have(m, first, m->count, true), differ;
 
-	if (is_key)
-		step.key = text;
-	else if (sc_u64_parse(text, &index))
-		step.index = index;
-	if (r->depth < SC_ROUNDING_STEPS_MAX)
-		r->steps[r->depth++] = step;
-}
-
-/* PATH is such as .a."b"[0]. */
-static void add_json_path(struct sc_rounding *r, struct sc_span path)
-{
-	while (path.len) {
-		bool is_key = *path.data == '.';
-		size_t len = 0;
-
-		path = sc_span_skip(path, 1);
-		if (!is_key) {
-			add_step(r, sc_span_split(&path, ']'), false);
-		} else if (sc_span_starts(path, SC_SPAN("\""))) {
-			path = sc_span_skip(path, 1);
-			add_step(r, sc_span_split(&path, '"'), true);
-		} else {
-			while (len < path.len && !strchr(".[", path.data[len]))
-				len++;
-			add_step(r, sc_span(path.data, len), true);
-			path = sc_span_skip(path, len);
-		}
+	for (size_t i = first; i < m->count; i++)
+		twins += is_twin(m, first, i);
+	differ = !widens && twins > 1 && !all_have(m, first, m->count, false);
+	for (size_t i = m->count; i-- > first;) {
+		if (!is_twin(m, first, i))
+			continue;
+		m->items[i].widens = differ ? all_have(m, i, i + 1, true) : widens;
+		m->items[i].decided = true;
 	}
 }
 
-/* TOKEN is a key, an index, a JSON path or a JSON pointer. */
-static void add_selector(struct sc_rounding *r, struct sc_sql_token token)
+static void widen(const struct meetings *m)
 {
-	uint64_t index;
+	struct sc_edit *e = m->e;
 
-	if (sc_span_starts(token.inner, SC_SPAN("$"))) {
-		add_json_path(r, sc_span_skip(token.inner, 1));
-	} else if (sc_span_starts(token.inner, SC_SPAN("/"))) {
-		for (struct sc_span rest = sc_span_skip(token.inner, 1); rest.len;) {
-			struct sc_span part = sc_span_split(&rest, '/');
-
-			add_step(r, part, !sc_u64_parse(part, &index));
-		}
-	} else {
-		add_step(r, token.inner, token.kind != SC_SQL_NUMBER);
-	}
+	if (e->rc == 0)
+		e->rc = sc_db_run(e->sql->db, MACROS, SC_SQL_TRIED, NULL, e->err);
+	for (const struct meeting *x = m->items; x < m->items + m->count; x++)
+		if (x->widens)
+			sc_operand_wrap(e, x->number, x->is_constant ? TO_DOUBLE : TO_DECIMAL);
 }
 
-/* Extends R over the JSON operators that are applied to it. */
-static void add_extraction(const struct sc_edit *e, struct sc_rounding *r)
+static bool is_valid(struct sc_edit *e)
 {
-	for (;;) {
-		/* For |>, see arrows.c. */
-		bool is_own = sc_edit_is(e, r->last + 1, "|") && sc_edit_is(e, r->last + 2, ">");
+	struct sc_edit_token *saved = sc_edit_save(e);
+	bool valid;
 
-		if ((!is_own && !sc_edit_is(e, r->last + 1, "-> ->>")) ||
-		    r->last + 2 + is_own >= e->end)
-			break;
-		r->last += 2 + is_own;
-		add_selector(r, e->tokens[r->last].text);
-	}
-	if (is_argument_of(e, r->first, r->last, EXTRACT_TEXT) && sc_edit_is(e, r->last + 3, ")")) {
-		add_selector(r, e->tokens[r->last + 2].text);
-		r->first -= 2;
-		r->last += 3;
-	}
+	sc_edit_add_pivot_values(e);
+	valid = sc_edit_binds(e);
+	sc_edit_restore(e, saved);
+	return valid;
 }
 
-struct sc_rounding sc_rounding_locate(struct sc_trace *t, size_t last,
-				      const struct sc_column *const *path, size_t depth)
+void sc_edit_rounding(struct sc_edit *e)
 {
-	const struct sc_edit *e = &t->script;
-	const struct sc_traced value = sc_trace_value(t, last);
-	struct sc_rounding r = { .first = value.first, .last = last };
-	bool is_element = depth > 1 && path[depth - 2]->type == SC_COL_LIST;
-	uint64_t index;
+	struct meetings m = { .e = e };
+	bool widens = false;
 
-	for (size_t i = 0; i < depth; i++)
-		add_step(&r, path[i]->name, !i || path[i - 1]->type == SC_COL_STRUCT);
-	/* The positions of a list such as [price, size, orders] hold different things. */
-	if (is_element && !value.json_end && sc_edit_is(e, last - 2, "[") &&
-	    sc_u64_parse(e->tokens[last - 1].text.inner, &index))
-		r.steps[depth - 1].index = index - 1;
-	for (size_t at = value.json_end + 1; value.json_end >= value.first && at <= last; at++)
-		if (e->tokens[at].text.kind != SC_SQL_SYMBOL)
-			add_selector(&r, e->tokens[at].text);
-	add_extraction(e, &r);
-	return r;
+	SC_EDIT_EACH(e, at)
+	{
+		add_operator(&m, at);
+	}
+	for (size_t i = 0; e->rc == 0 && i < m.count; i++) {
+		if (!m.items[i].decided)
+			decide(&m, i);
+		widens |= m.items[i].widens;
+	}
+	if (widens && is_valid(e)) /* otherwise the error should show the user's text */
+		widen(&m);
+	free(m.items);
 }
 
-bool sc_rounding_find(struct sc_trace *t, size_t last, const struct sc_column *const *path,
-		      size_t depth, struct sc_rounding *ret_rounding)
+void sc_rounding_restore_label(char *label)
 {
-	struct sc_rounding r = sc_rounding_locate(t, last, path, depth);
-	const bool extracts = r.last != last;
-
-	if (depth && !extracts && sc_trace_value(t, last).column->type != SC_COL_STRING)
-		return false; /* a json field has its own warning */
-	r.decimals = equated_decimals(t, r.first, r.last);
-	if (extracts && r.decimals == NO_ROUNDING)
-		r.decimals = alias_decimals(t, &r);
-	if (r.decimals == NO_ROUNDING)
-		return false;
-	*ret_rounding = r;
-	return true;
+	sc_operand_unwrap_label(label, TO_DOUBLE "(");
+	sc_operand_unwrap_label(label, TO_DECIMAL "(");
 }

@@ -28,7 +28,6 @@ struct sc_sql_options {
 	struct sc_selection rows; /* the range and `last`, for each input */
 	const char *archive;      /* a directory or URL, SC_HISTORY_NOTED or SC_HISTORY_NONE */
 	struct sc_store_settings store; /* `stop` and `warn` are required, and apply to all work */
-	void (*alert)(const struct sc_err *warning); /* required; for one that --quiet must not hide */
 	void (*info)(const char *text);
 
 	bool infer, segments_only;
