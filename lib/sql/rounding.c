@@ -13,7 +13,10 @@
 #define MACROS DEFINE TO_DOUBLE "(n) AS n::DOUBLE;" DEFINE TO_DECIMAL "(n) AS n + 0::DECIMAL(38,18)"
 #define DOUBLE_DIGITS 15
 #define TEXT_TYPES "VARCHAR TEXT STRING CHAR JSON"
-#define NO_TEXT "count sum avg len length abs round now sc_time sc_offset TRUE FALSE NULL INTERVAL"
+#define NO_TEXT "sc_time sc_offset TRUE FALSE NULL"
+#define RETURN_NO_TEXT "count sum avg len length abs round now"
+
+enum type { TEXT, NUMBER };
 
 /* Two operands that are compared, of which the first may be text and the second a number. */
 struct meeting {
@@ -62,6 +65,8 @@ static bool may_be_text(const struct sc_edit *e, struct sc_operand operand)
 {
 	size_t type = cast_type(e, operand);
 
+	if (sc_edit_is(e, operand.first, RETURN_NO_TEXT) && sc_edit_is(e, operand.first + 1, "("))
+		return false;
 	for (size_t at = operand.first; at <= operand.last; at = sc_edit_skip(e, at))
 		if (sc_edit_is(e, at, "+ - * / %") && !sc_edit_is(e, operand.first, "CASE") &&
 		    !sc_edit_is(e, at - 1, "-> ->> >"))
@@ -74,7 +79,7 @@ static bool may_round(const struct sc_edit *e, struct sc_operand operand)
 {
 	return !sc_edit_is(e, cast_type(e, operand),
 			   "DOUBLE FLOAT REAL HUGEINT DATE TIMESTAMPTZ") &&
-	       !sc_edit_is(e, operand.first, "TRUE FALSE NULL now sc_time");
+	       !sc_edit_is(e, operand.first, "TRUE FALSE NULL sc_time");
 }
 
 static bool is_string(const struct sc_edit *e, struct sc_operand operand)
@@ -173,8 +178,15 @@ static bool is_twin(const struct meetings *m, size_t first, size_t i)
 	       ((a->is_constant && b->is_constant) || sc_operand_same(m->e, a->number, b->number));
 }
 
-/* A trial of the meeting FIRST and its twins before END: whether they all have text, or else a number. */
-static bool all_have(struct meetings *m, size_t first, size_t end, bool text)
+static void require(struct sc_edit *e, struct sc_operand operand, enum type type)
+{
+	sc_operand_wrap(e, operand, type == TEXT ? "lower" : "abs");
+	if (type == TEXT) /* unlike text, JSON can be ordered with a number */
+		sc_operand_wrap(e, operand, "json");
+}
+
+/* A trial of the meeting FIRST and its twins before END: whether their operands have these types. */
+static bool all_have(struct meetings *m, size_t first, size_t end, enum type left, enum type right)
 {
 	struct sc_edit *e = m->e;
 	struct sc_edit_token *saved = sc_edit_save(e);
@@ -185,11 +197,9 @@ static bool all_have(struct meetings *m, size_t first, size_t end, bool text)
 
 		if (!is_twin(m, first, i))
 			continue;
-		sc_operand_wrap(e, x->text, text ? "lower" : "+");
-		if (text) /* unlike text, JSON can be ordered with a number */
-			sc_operand_wrap(e, x->text, "json");
+		require(e, x->text, left);
 		if (!x->is_constant)
-			sc_operand_wrap(e, x->number, "abs");
+			require(e, x->number, right);
 	}
 	sc_edit_add_pivot_values(e);
 	valid = sc_edit_binds(e);
@@ -198,19 +208,26 @@ static bool all_have(struct meetings *m, size_t first, size_t end, bool text)
 	return valid;
 }
 
+/* The parameter of a macro or a prepared statement passes for any type. */
+static bool all_round(struct meetings *m, size_t first, size_t end)
+{
+	return all_have(m, first, end, TEXT, NUMBER) &&
+	       (m->items[first].is_constant || !all_have(m, first, end, TEXT, TEXT));
+}
+
 /* Equal spellings can have different types in different parts of a statement. */
 static void decide(struct meetings *m, size_t first)
 {
 	size_t twins = 0;
-	bool widens = all_have(m, first, m->count, true), differ;
+	bool widens = all_round(m, first, m->count), differ;
 
 	for (size_t i = first; i < m->count; i++)
 		twins += is_twin(m, first, i);
-	differ = !widens && twins > 1 && !all_have(m, first, m->count, false);
+	differ = !widens && twins > 1 && !all_have(m, first, m->count, NUMBER, NUMBER);
 	for (size_t i = m->count; i-- > first;) {
 		if (!is_twin(m, first, i))
 			continue;
-		m->items[i].widens = differ ? all_have(m, i, i + 1, true) : widens;
+		m->items[i].widens = differ ? all_round(m, i, i + 1) : widens;
 		m->items[i].decided = true;
 	}
 }

@@ -74,6 +74,6 @@ is_small() { # BYTES
 	run -1 grep -c shapes t/sealed/*.zst
 }
 
-@test "drifting feeds have the columns and warnings of a scan" {
+@test "drifting feeds have the columns and answers of a scan" {
 	python3 -B "$SC_TESTS/drift/shapes.py" 1-3
 }

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# A query on a column that has become json says so, also with --quiet, and gives the cast back.
+# A query on a column that has become json is refused, with the cast that restores its result.
 # shellcheck disable=SC2154 # bats sets stderr
 
 load ../lib/common
@@ -10,29 +10,31 @@ teardown() { sc_teardown; }
 
 put() { printf '%s\n' "$@" | sc-log append -q --create --evolve t; }
 
-@test "the warning and the error give the cast that restores a result" {
+@test "the refusal and the error give the cast that restores a result" {
 	put '{"p":9.5}' '{"p":10.5}' '{"p":"N/A"}'
-	run -0 --separate-stderr sc-sql -q t 'SELECT max(p) FROM log'
+	run -65 --separate-stderr sc-sql -q t 'SELECT max(p) FROM log'
 	[[ $stderr =~ TRY_CAST[^\)]*\) ]]
 	cast=${BASH_REMATCH[0]}
 	for query in 'SELECT sum(p) FROM log' 'FROM log WHERE p = 9.5'; do
 		run -65 sc-sql -q t "$query"
-		grep 'cannot run the query' <<<"$output" | grep -F "$cast"
+		[[ ${lines[0]} == *"$cast"* ]]
 	done
 	run -0 sc-sql t "SELECT max($cast) m, sum($cast) s FROM log"
 	[[ $output == '{"m":10.5,"s":20.0}' ]]
 }
 
-@test "each widened column gets one warning, with its former type" {
+@test "each widened column is refused, with its former type" {
 	query='SELECT max(%s) a, max(%s) b, max(%s[1]) c, max(%s) d FROM log'
 	put '{"id":9007199254740993,"ok":true,"l":[1,2],"o":{"n":9}}' '{"l":[1.5],"o":{"n":10}}'
 	# shellcheck disable=SC2059 # the query is the format
 	ask() { sc-sql -q t "$(printf "$query" "$@")"; }
 	before=$(ask id ok l o.n)
 	put '{"id":"-","ok":"-","l":"-","o":"-"}'
-	run -0 --separate-stderr ask id ok l o.n
-	[[ $output != "$before" && ${#stderr_lines[@]} == 4 ]]
-	mapfile -t casts < <(grep -oP 'TRY_CAST[^)]*\)(?= for its former type)' <<<"$stderr")
-	run -0 ask "${casts[@]}"
+	fields=(id ok l o.n)
+	for i in 0 1 2 3; do
+		run -65 ask "${fields[@]}"
+		fields[i]=$(grep -oP 'TRY_CAST[^)]*\)(?= for its former type)' <<<"$output")
+	done
+	run -0 ask "${fields[@]}"
 	[[ $output == "$before" ]]
 }

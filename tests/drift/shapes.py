@@ -1,4 +1,4 @@
-"""Check that sc-sql --infer finds the same columns and warnings in the indexes of segments as in their rows.
+"""Check that sc-sql --infer finds the same columns, answers and refusals in the indexes of segments as in their rows.
 
     PATH=build/bin:$PATH python3 -B tests/drift/shapes.py 1-100
 
@@ -19,10 +19,10 @@ from feed import Feed
 PADDING_BYTES = 400_000  # incompressible, so that the shapes are under 1% of a segment
 
 
-def run(directory: Path, *command: str, rows: str = "") -> str:
-    """The output, and the warnings without their times and the name of the log."""
+def run(directory: Path, *command: str, rows: str = "", may_refuse: bool = False) -> str:
+    """The output, and the messages without their times and the name of the log."""
     done = subprocess.run(command, cwd=directory, input=rows, capture_output=True, text=True, timeout=120, check=False)
-    assert done.returncode == 0, (command, done.stderr)
+    assert done.returncode == 0 or (may_refuse and done.returncode == 65 and "TRY_CAST" in done.stderr), (command, done.stderr)
     return done.stdout + re.sub(r"(?m)^\S+ \S+Z |(log|archive) '[^']*'", "", done.stderr)
 
 
@@ -36,13 +36,11 @@ def batch(feed: Feed, rng: random.Random) -> list[str]:
 
 
 def compare(directory: Path, operand: str, first: int, last: int) -> None:
-    arguments = ["--infer", f"--from={first}", f"--to={last}", "DESCRIBE log"]
-    rows = run(directory, "sc-catchup", "scanned", *arguments[1:3])
-    if '"quoted"' in rows and '"mixed"' in rows:
-        arguments[-1] += "; SELECT max(quoted), max(mixed) FROM log"
-    want = run(directory, "sc-sql", "scanned", *arguments)
-    got = run(directory, "sc-sql", operand, *arguments)
-    assert got == want, (operand, arguments, set(got.splitlines()) ^ set(want.splitlines()))
+    options = ["--infer", f"--from={first}", f"--to={last}"]
+    rows = run(directory, "sc-catchup", "scanned", *options[1:])
+    for query in ["DESCRIBE log", *(f"SELECT max({key}) FROM log" for key in ("quoted", "mixed") if f'"{key}"' in rows)]:
+        want, got = (run(directory, "sc-sql", log, *options, query, may_refuse="max" in query) for log in ("scanned", operand))
+        assert got == want, (operand, options, query, set(got.splitlines()) ^ set(want.splitlines()))
 
 
 def run_seed(seed: int, directory: Path) -> int:
