@@ -53,17 +53,17 @@ teardown() { sc_teardown; }
 	wait_for grep -qF '[offset,time,msg]' relay.err
 }
 
-@test "--where warns of an assignment" {
+@test "--where refuses an assignment" {
 	for program in '.n = 1' '.n=1' 'select(.n = 1)' '.n = 1 and (.n | . > 0)'; do
-		run -0 --separate-stderr sc-log read t --where "$program"
-		[[ ${#lines[@]} == 5 && ${#stderr_lines[@]} == 1 && $stderr == *"write '=='" ]]
+		run -78 --separate-stderr sc-log read t --where "$program"
+		[[ -z $output && ${#stderr_lines[@]} == 1 && $stderr == *"write '=='" ]]
 	done
 	for program in '.n == 1' '.n <= 1 and .n >= 1 and .n != "a = b" # =' '(.m = 1) | .n == .m'; do
 		run -0 sc-catchup t --where "$program"
 		[[ $output == '[1,{"n":1}]' ]]
 	done
 	serve server t
-	run -0 sc-sub "$url/t" --until-end --where '.n = 1'
+	run -78 sc-sub "$url/t" --until-end --where '.n = 1'
 	[[ $output == *"write '=='"* ]]
 }
 

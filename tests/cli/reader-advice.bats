@@ -40,10 +40,10 @@ situations() {
 		ranged;aged;--since '2020-01-02 00:00:01';0 3;never;
 		all;prices;--last 4 -w '.p < 100';0 2 3 4;loud;missing or mistyped*tonumber[?]
 		all;prices;--last 4 -w '(.p | tonumber?) < 100';0 3 4;never;
-		all;prices;--last 4 -w '.q > 100';0 4;loud;quoted number*tonumber[?]
+		all;prices;--last 4 -w '.q > 100';0;never;
 		catchup sub;prices;--last 4 --unique '.p < 100' --unique-within 9d;0 1 2;loud;missing or mistyped
 		catchup sub;prices;--last 4 --latest '.p < 100';0 1 4;loud;missing or mistyped
-		all;prices;--last 1 -w '.p = 1';0 4;loud;has an assignment
+		all;prices;--last 1 -w '.p = 1';78;always;has an assignment
 		all;prices;--last 1 -w '.p == 101';0;terminal;searched only the last 1 row*--reverse --count 1 --where
 		ranged;prices;--last 2 --to 2;0;range;--last counts from the end*--reverse --count 2 --to 2
 		ranged;prices;--last 2 --until 2020-01-04;0 3;range;--last counts from the end*--count 2 --until 2020-01-04

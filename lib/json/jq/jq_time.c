@@ -192,7 +192,7 @@ jv sc_jq_apply_zone(jv arguments)
 			time = jv_invalid_with_msg(
 				jv_string("strptime cannot apply the name of a zone other than "
 					  "UTC; replace it "
-					  "with its offset, as in sub(\"EST\"; \"-05:00\"), and "
+					  "with its offset, as in sub(\" EST\"; \"-05:00\"), and "
 					  "use fromdate or %z"));
 		}
 	}
