@@ -31,9 +31,9 @@ put() { printf '%s\n' "$@" | sc-log append -q --create --evolve t; }
 	before=$(ask id ok l o.n)
 	put '{"id":"-","ok":"-","l":"-","o":"-"}'
 	fields=(id ok l o.n)
-	for i in 0 1 2 3; do
+	for at in 0 1 2 3; do
 		run -65 ask "${fields[@]}"
-		fields[i]=$(grep -oP 'TRY_CAST[^)]*\)(?= for its former type)' <<<"$output")
+		fields[at]=$(grep -oP 'TRY_CAST[^)]*\)(?= for its former type)' <<<"$output")
 	done
 	run -0 ask "${fields[@]}"
 	[[ $output == "$before" ]]

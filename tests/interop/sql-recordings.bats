@@ -42,7 +42,8 @@ END
 received() { sed -n 's/^[0-9.]*: //p' recorded/"$1".ws.*; }
 
 @test "max, ORDER BY, a range and a sum of products are right" {
-	grep '^{.*}$' "$SC_TESTS/data/bitstamp-live-trades.jsonl" | agrees data.price_str data.amount_str
+	# Its request to reconnect has a string in data, which makes that a field of mixed types.
+	grep '"trade"' "$SC_TESTS/data/bitstamp-live-trades.jsonl" | agrees data.price_str data.amount_str
 	[[ -n ${SC_FEEDS:-} ]] || return 0
 	tar --zstd -xf "$SC_FEEDS/recorded.tar.zst"
 	received BINANCE | agrees data.p data.q
