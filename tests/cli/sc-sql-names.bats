@@ -254,7 +254,7 @@ END
 	answers raw <<'END'
 SELECT max(MSG), max(msg->>'a') FROM log => ["{\"a\":1}","1"]
 END
-	answers raw <<<'SELECT max(msg_4) FROM log => [2]'
+	answers raw --from 2 <<<'SELECT max(msg_4) FROM log => [2]'
 }
 
 @test "quotes, comments and real keys that look generated do not mislead the rewriting" {
@@ -357,15 +357,15 @@ END
 	refused 'local time' b "SELECT make_timestamp(t) w, TIMESTAMP '2001-01-01' own FROM log WHERE w < now() AND own < now()"
 }
 
-@test "warnings about a column do not depend on an outer cast or on case" {
+@test "refusals of a column do not depend on an outer cast or on case" {
 	printf '{"price":%s}\n' 99 101 '""' >mixed.json
-	run -0 --separate-stderr sc-sql mixed.json 'SELECT CAST(max(price) AS DOUBLE) FROM log'
+	run -65 --separate-stderr sc-sql mixed.json 'SELECT CAST(max(price) AS DOUBLE) FROM log'
 	[[ $stderr == *'compare as JSON text'* ]]
 	sc-log create old
 	echo '{"price":9}' | sc-log append -q old
 	echo '{"price":5}' | sc-log schema | sc-log migrate -q old --schema -
 	echo '{"price":5}' | sc-log append -q old
-	run -0 --separate-stderr sc-sql old 'SELECT max(PRICE) FROM log'
+	run -65 --separate-stderr sc-sql old 'SELECT max(PRICE) FROM log'
 	[[ $stderr == *'add --infer'* ]]
 }
 
