@@ -13,7 +13,7 @@
 #include "base/table.h"
 #include "json/number_internal.h"
 #include "json/scan_internal.h"
-#include "json/schema.h"
+#include "json/schema_import.h"
 
 /* How much of a name goes into a message. */
 #define NAME_SHOWN(name) (int)((name).len < 100 ? (name).len : 100), (name).data
@@ -135,9 +135,6 @@ int sc_column_set_own_type(struct sc_column *column, const struct sc_column_path
 			   const struct sc_json *word, struct sc_err *err);
 /* That value; empty for streamcast's types. */
 struct sc_column_text sc_column_own_type(const struct sc_column *column);
-/* Copies at least one column; the names are distinct and the keys are ignored. The schema owns
- * their children only on success. 0 or SC_E_NOMEM. */
-int sc_schema_from_columns(const struct sc_column *columns, size_t count, struct sc_schema **ret_schema);
 /* Names that the storage assigns itself. */
 bool sc_name_is_reserved(struct sc_span name);
 /* TIME in RFC 3339's spelling, if it has a space for the T or a zone of only hours, as databases write. */

@@ -35,7 +35,7 @@ int sc_sql_source_filter(struct sc_sql_file *file, sc_sql_filter *filter, void *
 int sc_sql_json_load(struct sc_sql_file *file, const char *query, struct sc_err *err);
 int sc_sql_csv_load(struct sc_sql_file *file, struct sc_err *err);
 
-/* file_sample.c: checks the script against the strings in the first rows of file->select. */
+/* file_sample.c: checks the script against the strings in the first rows of a Parquet file. */
 int sc_sql_file_sample(struct sc_sql_file *file, struct sc_err *err);
 
 /* The first columns of the table function over JSON Lines. The rows' members follow them. */

@@ -159,10 +159,10 @@ piped() {
 	printf '\xef\xbb\xbfzip;day;n;x; s;k;ok\n007;01/02/2024;9007199254740993;1,5; a;1.200;TRUE\n' >f
 	printf '12;03/04/2024;;2;"b;\n""";3;false' >>f
 	run -0 --separate-stderr sc-sql f 'FROM log'
-	[[ ${lines[0]} == '{"zip":"007","day":"01/02/2024","n":9007199254740993,"x":"1,5","s":"a","k":"1.200","ok":true}' ]]
-	[[ ${lines[1]} == '{"zip":"12","day":"03/04/2024","n":null,"x":"2","s":"b;\n\"","k":"3","ok":false}' ]]
-	[[ $stderr == *"column 'zip'"*"column 'x'"*"column 'k'"* ]]
-	run -0 sc-sql -q f "SELECT sum(replace(x, ',', '.')::DOUBLE) s FROM log"
+	[[ ${lines[0]} == '{"zip":"007","day":"01/02/2024","n":9007199254740993,"x":1.5,"s":"a","k":"1.200","ok":true}' ]]
+	[[ ${lines[1]} == '{"zip":"12","day":"03/04/2024","n":null,"x":2.0,"s":"b;\n\"","k":"3","ok":false}' ]]
+	[[ ! $stderr ]]
+	run -0 sc-sql f 'SELECT sum(x) s FROM log'
 	[[ $output == '{"s":3.5}' ]]
 }
 
