@@ -37,7 +37,10 @@ wide() { seq -f c%g -s, "$1" && yes "$(seq -s, "$1")" | head -n 20; }
 	gives 1.375 'SELECT sum(v) FROM log'
 	column ';' 123456789012,12345678
 	run -0 --separate-stderr sc-sql f.csv 'FROM log'
-	[[ $stderr == *'more digits than a DOUBLE'* ]]
+	[[ $stderr =~ more\ digits\ than\ a\ DOUBLE.*(read_csv.*) ]]
+	source=${BASH_REMATCH[1]/FILE/f.csv}
+	run -0 sc-sql -q f.csv --allow-dir . "SELECT v FROM ${source/COLUMN/v}"
+	[[ $output == '{"v":123456789012.123456780000000000}' ]]
 }
 
 @test "separators that nothing settles are refused, with a conversion for each meaning" {
