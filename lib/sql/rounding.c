@@ -117,12 +117,14 @@ static void add_pair(struct meetings *m, struct sc_operand left, struct sc_opera
 static void add_list(struct meetings *m, struct sc_operand left, size_t open)
 {
 	const struct sc_edit *e = m->e;
-	struct sc_operand shortest = sc_operand_after(e, open), item = shortest;
+	struct sc_operand shortest = sc_operand_after(e, open), item;
 	bool has_long = false;
 
 	for (size_t at = open; sc_edit_is(e, at, "( ,"); at = item.last + 1) {
-		size_t digits = constant_digits(e, item = sc_operand_after(e, at));
+		size_t digits;
 
+		item = sc_operand_after(e, at);
+		digits = constant_digits(e, item);
 		if (digits && digits <= DOUBLE_DIGITS)
 			shortest = item;
 		else

@@ -2,8 +2,8 @@
 
     quoted.py FIRST[-LAST]
 
-The fields that hold only numbers must give the right value. A field with a word, or with more decimals than the cast has, must give
-the right value or status 65, and the same in every form.
+The fields that hold only numbers must give the right value. A field with a word, or with more decimals than the cast has,
+must give the right value or status 65, and the same in every form.
 """
 
 import contextlib
