@@ -45,8 +45,9 @@ wide() { seq -f c%g -s, "$1" && yes "$(seq -s, "$1")" | head -n 20; }
 
 @test "separators that nothing settles are refused, with a conversion for each meaning" {
 	column ';' 1.200 950
-	gives '1.200 950' 'SELECT v FROM log'
-	for query in 'FROM log WHERE v > 1000' 'FROM log WHERE v = 1200' 'SUMMARIZE log' 'SELECT max(v) FROM log'; do
+	gives 'x,1.200 x,950' 'FROM log ORDER BY 1, v::VARCHAR'
+	for query in 'FROM log WHERE v > 1000' 'FROM log WHERE v = 1200' 'SUMMARIZE log' 'FROM log ORDER BY 2' \
+		'SELECT * FROM log ORDER BY ALL' 'SELECT max(v) FROM log'; do
 		refused "$query" "numbers such as '1.200', and does not show"
 	done
 	gives 1200.0,950.0,950 "SELECT max(${advice[0]}), max(${advice[1]}), max(v::VARCHAR) FROM log"
@@ -74,7 +75,7 @@ wide() { seq -f c%g -s, "$1" && yes "$(seq -s, "$1")" | head -n 20; }
 	refused 'SELECT TRY_CAST(v AS DOUBLE) FROM log' numbers
 	# shellcheck disable=SC2046
 	column , $(yes n/a | head -n 1500) 9 10
-	refused 'SELECT max(v) FROM log' 'both numbers and words'
+	refused 'FROM log ORDER BY 2 DESC' 'both numbers and words'
 }
 
 @test "codes, versions and addresses are text" {
