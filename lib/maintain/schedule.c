@@ -104,7 +104,7 @@ static bool is_missing(struct sc_schedule_entry *e)
 {
 	bool was_missing = e->phase == SC_PHASE_MISSING;
 
-	if (sc_log_presence(e->target.path) != SC_LOG_ABSENT)
+	if (sc_schedule_is_present(e))
 		return false;
 	sc_phase_enter(e, SC_PHASE_MISSING);
 	sc_table_queue_cancel(e, NULL);
@@ -126,6 +126,7 @@ static bool is_missing(struct sc_schedule_entry *e)
 
 static void record_result(struct sc_schedule_entry *e)
 {
+	sc_schedule_explain(e, &e->task->err);
 	e->err = e->task->err;
 	e->ended_us = sc_wall_us();
 	sc_outcome_begin(e); /* in case the log lacked its log.json until this round */

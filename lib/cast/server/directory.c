@@ -27,7 +27,7 @@
 #define RETRY_MAX_US 30000000
 #define INCOMPLETE_US 3000000
 
-/* A subdirectory that contains a log. */
+/* A subdirectory. One that is no log is only searched for logs below it, as often as a retry. */
 struct subdir {
 	char name[SC_HOST_NAME_MAX + 1]; /* first, so that an entry is also its own key */
 	struct sc_host *host;            /* NULL: not served */
@@ -64,14 +64,19 @@ static void set_error(struct sc_directory *d, struct subdir *e, int code)
 	e->error = code;
 }
 
+static void back_off(struct subdir *e)
+{
+	e->retry_us = sc_mono_us() + e->backoff_us;
+	e->backoff_us = e->backoff_us < RETRY_MAX_US / 2 ? e->backoff_us * 2 : RETRY_MAX_US;
+}
+
 static void fail(struct sc_directory *d, struct subdir *e, const struct sc_err *err)
 {
 	if (e->error != err->code)
 		sc_service_say_err(&d->app->service, SC_WARNING, err, "skipping this log for now");
 	set_error(d, e, err->code);
 	sc_peer_strip_line(err, e->reason, sizeof(e->reason));
-	e->retry_us = sc_mono_us() + e->backoff_us;
-	e->backoff_us = e->backoff_us < RETRY_MAX_US / 2 ? e->backoff_us * 2 : RETRY_MAX_US;
+	back_off(e);
 }
 
 static struct subdir *entry_new(struct sc_directory *d, const char *name, const struct stat *st,
@@ -144,6 +149,18 @@ static void entry_open(struct sc_directory *d, struct subdir *e, const char *pat
 		sc_app_say(d->app, SC_NOTICE, "serving stream '%s'", e->name);
 }
 
+static void entry_search(struct sc_directory *d, struct subdir *e, const char *path)
+{
+	struct sc_err err;
+
+	if (sc_log_explain_nested(path, false, &err)) {
+		fail(d, e, &err);
+	} else {
+		set_error(d, e, 0);
+		back_off(e);
+	}
+}
+
 /* Brings the stream NAME up to date with the file system. NULL: there is no such log. */
 static struct subdir *check(struct sc_directory *d, const char *name)
 {
@@ -162,7 +179,7 @@ static struct subdir *check(struct sc_directory *d, const char *name)
 		entry_remove(d, e);
 		e = NULL;
 	}
-	if (!e && presence != SC_LOG_ABSENT)
+	if (!e && (presence != SC_LOG_ABSENT || S_ISDIR(st.st_mode)))
 		e = entry_new(d, name, &st, presence);
 	if (!e)
 		return NULL;
@@ -172,8 +189,12 @@ static struct subdir *check(struct sc_directory *d, const char *name)
 		sc_streams_remove(e->host, SC_CLOSE_FAILED, SC_APP_FAILED);
 		e->host = NULL;
 	}
-	if (!e->host && sc_mono_us() >= e->retry_us)
-		entry_open(d, e, path);
+	if (!e->host && sc_mono_us() >= e->retry_us) {
+		if (presence == SC_LOG_ABSENT)
+			entry_search(d, e, path);
+		else
+			entry_open(d, e, path);
+	}
 	return e->presence == SC_LOG_PRESENT ? e : NULL;
 }
 
@@ -261,6 +282,15 @@ static void on_timer(void *arg)
 	continue_scan(d, sc_mono_us() + SLICE_US);
 }
 
+static bool has_logs(const struct sc_directory *d)
+{
+	const struct subdir *e = LIST_FIRST(&d->entries);
+
+	while (e && e->presence == SC_LOG_ABSENT && !e->error)
+		e = LIST_NEXT(e, link);
+	return e;
+}
+
 int sc_directory_open(struct sc_app *app, struct sc_err *err)
 {
 	const char *dir = app->o->dir;
@@ -284,7 +314,7 @@ int sc_directory_open(struct sc_app *app, struct sc_err *err)
 		return rc;
 	continue_scan(d, INT64_MAX);
 	d->started = true;
-	if (LIST_EMPTY(&d->entries))
+	if (!has_logs(d))
 		sc_app_say(app, SC_NOTICE,
 			   "directory '%s' has no logs yet; add one with: sc-log create %s/NAME",
 			   dir, SC_WORD(dir));
