@@ -29,7 +29,7 @@ int run_create(const void *given, char *const *operands, struct sc_err *err)
 		rc = sc_appender_create(&log, schema, &store, err);
 	if (rc == 0 && store.store)
 		rc = sc_replication_open(&store, &replication, err);
-	if (rc == 0 && retention_warn(&o->keep, NULL, false))
+	if (rc == 0)
 		retention_confirm(&log.retention);
 	sc_replication_close(replication);
 	sc_schema_free(schema);

@@ -116,7 +116,7 @@ int run_replicate(const void *given, char *const *operands, struct sc_err *err)
 	int rc = require_store(o, "cannot replicate", err);
 
 	if (rc == 0)
-		rc = sc_keep_parse(&o->keep_local, "--keep-local", &store.download, err);
+		rc = sc_keep_parse(&o->keep_local, SC_RETAIN_LOCAL, &store.download, err);
 	if (rc == 0)
 		rc = sc_stop_begin(RELEASE_GRACE_MS, 0, err);
 	if (rc < 0)

@@ -65,7 +65,7 @@ static void on_ship_failed(const struct sc_round *r, const struct sc_err *err)
 int sc_schedule_init(struct sc_schedule *s, struct sc_err *err)
 {
 	TAILQ_INIT(&s->entries);
-	s->ship_ms = s->round.ship_given ? 0 : INT64_MAX;
+	s->ship_ms = s->round.ships ? 0 : INT64_MAX;
 	s->round_hooks = s->hooks.round;
 	s->round_hooks.progress = on_progress;
 	s->round_hooks.ship_failed = on_ship_failed;
@@ -335,7 +335,7 @@ static void run_local_round(struct sc_schedule_entry *e)
 	r.o = &e->schedule->round; /* without the reasons for which only the task stops */
 	r.local = true;
 	r.force = is_forced(e);
-	e->due = r.o->ship_given ? SC_DUE_SHIPMENT : SC_DUE_NOTHING; /* it cannot ship */
+	e->due = r.o->ships ? SC_DUE_SHIPMENT : SC_DUE_NOTHING; /* it cannot ship */
 	if (sc_round_target_is_outdated(&e->target))
 		return;
 	if (sc_round_run(&r, &err) < 0)

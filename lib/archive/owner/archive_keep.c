@@ -316,23 +316,6 @@ int sc_archive_keep(struct sc_archiver *archiver, const struct sc_keep *keep,
 	return sc_archive_explain(archive, rc, err);
 }
 
-int sc_archive_keep_reaches(struct sc_archiver *archiver, const struct sc_keep *keep,
-			    int64_t before_us, const struct sc_archive_options *options,
-			    struct sc_err *err)
-{
-	struct sc_archive *archive = &archiver->archive;
-	struct expiry expiry = { archiver, keep, options };
-	struct sc_err ignored;
-	uint64_t floor = 0;
-	int rc = find_floor(&expiry, 0, archive->epoch.floor + 1, &floor, err);
-
-	if (rc < 0 || !archive->count || floor <= archive->epoch.floor)
-		return sc_archive_explain(archive, rc, err);
-	if (!archive->items[0].folded && sc_archive_know_times(archive, 0, &ignored) < 0)
-		return 1;
-	return archive->items[0].first_us < before_us;
-}
-
 int sc_archive_foresee(struct sc_archiver *archiver, const struct sc_sealed *segment,
 		       struct sc_err *err)
 {

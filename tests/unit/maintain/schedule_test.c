@@ -89,7 +89,7 @@ SCHEDULE_TEST(a_watcher_runs_one_round_for_each_interval_and_each_sighup)
 SCHEDULE_TEST(new_rows_are_shipped_between_rounds)
 {
 	prepare(1);
-	schedule.round.ship_given = true;
+	schedule.round.ships = true;
 	schedule.round.ship_ms = 2000;
 	watch();
 	add_row(a);
