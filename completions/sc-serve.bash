@@ -9,7 +9,7 @@ _sc_serve() {
 	elif [[ $prev == '=' ]]; then
 		prev=${COMP_WORDS[COMP_CWORD - 2]}
 	fi
-		options='--dir --maintain -A --archive --ship --keep-local --keep-archive --table --seal-options --store --lease-ttl --commit-interval --keep-store --poll --max-lag -l --listen --ready-fd --cert --tls-cert --key --tls-key --client-ca --tls-client-ca -T --token-file --origin --host --publish --pairs --bare --wire -z --compress --replay-archive --max-replay --max-backlog --ring --max-message --max-clients --max-per-address --max-memory --max-header --handshake-timeout --idle-timeout --ping --pong-timeout --grace -v --verbose -q --quiet --json --options-file -h --help --version'
+		options='--dir --maintain -A --archive --ship --keep-local --keep-archive --table --seal-options --store --lease-ttl --commit-interval --keep-store --poll --max-lag -l --listen --ready-fd --cert --tls-cert --key --tls-key --client-ca --tls-client-ca -T --token-file --no-auth --origin --host --publish --pairs --bare --wire -z --compress --replay-archive --max-replay --max-backlog --ring --max-message --max-clients --max-per-address --max-memory --max-header --handshake-timeout --idle-timeout --ping --pong-timeout --grace -v --verbose -q --quiet --json --options-file -h --help --version'
 		paths=1
 		case $prev in
 		--dir) kind=files ;;
