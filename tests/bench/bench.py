@@ -490,7 +490,7 @@ class Sealing:
         self.ended, self.reports = b.path("seals.ended"), b.path("seals.json")
 
     def __enter__(self):
-        loop = 'while [ ! -e "$1" ]; do "$0" --json --force --keep-local 16M "$2" || exit; done >"$3"'
+        loop = 'while [ ! -e "$1" ]; do "$0" --json --force --keep-local 16MiB "$2" || exit; done >"$3"'
         self.shell = self.b.spawn(["sh", "-c", loop, self.b.prog("sc-seal"), self.ended, self.log, self.reports])
         return self
 

@@ -30,7 +30,7 @@ fill() {
 
 @test "sc-seal frees a disk that unsealed rows have filled" {
 	fill
-	sc-seal small/t --archive A --ship --keep-local 1M
+	sc-seal small/t --archive A --ship --keep-local 1MiB
 	long_rows 10000 | sc-log append small/t >>stored
 	sc-seal small/t --archive A --ship --scrub 0
 	sc-log check small/t
@@ -40,7 +40,7 @@ fill() {
 
 @test "it keeps the rows that a new table needs" {
 	fill
-	run ! sc-seal small/t --archive A --ship --keep-local 1M --table
+	run ! sc-seal small/t --archive A --ship --keep-local 1MiB --table
 	[[ $output == *'sc-log trim'* ]]
 	sc-log read small/t | cmp - stored
 }
@@ -57,11 +57,11 @@ fill() {
 
 @test "without an archive, the error says that its trim deletes the only copy" {
 	fill
-	run -74 --separate-stderr sc-seal small/t --keep-local 1M --json
+	run -74 --separate-stderr sc-seal small/t --keep-local 1MiB --json
 	reported '.next | contains("the only copy")'
 	sc-log read small/t | cmp - stored
 	follow 'sc-log trim'
-	sc-seal small/t --keep-local 1M
+	sc-seal small/t --keep-local 1MiB
 }
 
 @test "a full disk first gets the advice that loses no row" {
@@ -79,10 +79,10 @@ fill() {
 	random_rows | sc-log append small/t >stored
 	sc-seal small/t --force --level 1
 	cat /dev/zero >small/ballast || :
-	run -0 sc-seal small/t --archive A --ship --keep-local 1M
-	[[ $output == *'ignoring --keep-local 1M'* ]]
+	run -0 sc-seal small/t --archive A --ship --keep-local 1MiB
+	[[ $output == *'ignoring --keep-local 1MiB'* ]]
 	eval "$(grep -o 'sc-log migrate.*' <<<"$output")"
-	sc-seal small/t --archive A --ship --keep-local 1M
+	sc-seal small/t --archive A --ship --keep-local 1MiB
 	long_rows 100 | sc-log append small/t >>stored
 	sc-catchup small/t | cmp - stored
 }

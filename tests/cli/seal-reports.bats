@@ -1,4 +1,4 @@
-# What sc-seal tells a person: its summary, doubtful and ignored limits, and dry runs that match the real ones.
+# What sc-seal tells a person: its summary, ignored limits, and dry runs that match the real ones.
 # shellcheck disable=SC2154 # bats and damage.bash set the variables
 
 load ../lib/common
@@ -19,24 +19,6 @@ aged() { # LOG: three segments, which are 40, 20 and 2 days old
 on_terminal() { TERM=dumb script -qefc "$*" /dev/null </dev/null | tr -d '\r'; }
 count() { sc-catchup -q "$1" | wc -l; }
 set_aside() { echo '{"time":"2026-01-01T00:00:00Z","reason":"x","message":1}' >>t/refused.jsonl; }
-
-# interrupt COMMAND...: press Ctrl-C when it offers that. It must have warned first.
-interrupt() {
-	python3 - "$@" >screen <<-'END'
-		import os, pty, signal, sys
-		pid, terminal = pty.fork()
-		if not pid:
-		    signal.signal(signal.SIGINT, signal.SIG_DFL)
-		    os.execvp(sys.argv[1], sys.argv[1:])
-		screen = b""
-		while b"Ctrl-C" not in screen:
-		    screen += os.read(terminal, 4096)
-		os.write(terminal, b"\x03")
-		os.waitpid(pid, 0)
-		print(screen.decode())
-	END
-	[[ $(<screen) == *'6 minutes'*6mo*Ctrl-C* ]]
-}
 
 files() { find t A -type f ! -name '*mdb-lock' -exec cksum {} + | sort; }
 
@@ -72,45 +54,6 @@ foresees() {
 	equal "$(sc-seal v -A A --ship --keep-local 7d --keep-archive 30d 2>&1)" ''
 }
 
-@test "at a terminal, 6m draws a warning wherever it limits a last copy, and only there" {
-	sc-log create t
-	sc-log create u
-	sc-seal u -A A
-	for limit in 6m 6M; do
-		for command in 'sc-seal t' 'sc-seal t -d' 'sc-seal u --drop-unarchived' 'sc-log migrate t --dry-run' "sc-log create $limit"; do
-			run -0 on_terminal "$command" --keep-local $limit
-			[[ $output == *'warning: check --keep-local'*'6mo for months'* ]]
-		done
-	done
-	for limit in 6min 6MiB 6mo 100M; do [[ $(on_terminal sc-seal t --keep-local $limit) != *warning* ]]; done
-	[[ $(on_terminal sc-seal u --keep-local 6m) != *warning* ]]
-	[[ $(on_terminal sc-log migrate u --keep-local 6m) != *warning* ]]
-}
-
-@test "cron is warned once, even with -q, before 6m deletes old last copies" {
-	for quiet in '' -q; do
-		aged t$quiet
-		aged u$quiet
-		sc-seal t$quiet -A A --keep-archive 7d
-		interrupt sc-log migrate t$quiet $quiet --keep-local 6m
-		for command in {'sc-log migrate','sc-seal -A A'}" t$quiet --keep-local" "sc-seal -A A u$quiet --keep-archive"; do
-			run -0 $command 6m $quiet
-			equal "$(grep -c '6mo for months' <<<"$output")" 1
-			[[ $output != *Ctrl-C* ]]
-		done
-	done
-}
-
-@test "cron is not warned of a local limit that deletes no old last copy" {
-	aged t
-	equal "$(sc-seal t --keep-local 20M 2>&1)" ''
-	equal "$(sc-seal t -A A --keep-local 30m 2>&1)" ''
-	echo "[null,\"$(date -d -2hours +%s)\",1]" | sc-log append -q --create --mirror u
-	equal "$(sc-seal u --force --keep-local 30m 2>&1)" ''
-	equal "$(count u)" 0
-	[[ $(sc-log migrate u --keep-local 30m 2>&1) != *warning* ]]
-}
-
 @test "the summary tells last copies from archived ones" {
 	aged t
 	sc-seal t -A A --keep-archive 7d
@@ -121,7 +64,7 @@ foresees() {
 
 @test "the advised migration repeats the limits as they were typed" {
 	sc-log create -q t --keep-local 30d
-	for limits in '--keep-local 6m' '--keep-local 6min --keep-local 20MiB --keep-rows 5'; do
+	for limits in '--keep-local 6mo' '--keep-local 6min --keep-local 20MiB --keep-rows 5'; do
 		advice=$(on_terminal sc-seal t "$limits" | grep -o 'sc-log migrate.*')
 		equal "$advice" "sc-log migrate t $limits"
 	done
@@ -136,28 +79,6 @@ foresees() {
 	run -65 sc-seal t
 	sc-seal t --accept-loss
 	[[ $(sc-seal t -d 2>&1) == *'nothing to do' ]]
-}
-
-@test "Ctrl-C saves old last copies from 6m" {
-	aged t
-	interrupt sc-seal t --keep-local 6m
-	interrupt sc-seal t --keep-local 6m --watch -q
-	interrupt sc-serve t --listen 127.0.0.1:0 --maintain --keep-local 6m
-	interrupt sc-log migrate t --keep-local 6m
-	interrupt sc-seal t -A A --keep-archive 6m
-	interrupt sc-log migrate t --keep-archive 6m
-	sc-seal t -A A
-	equal "$(count t) $(count A/t)" '3 3'
-}
-
-@test "6m keeps its meaning, and waits once, only at a terminal and for last copies" {
-	for log in t u v w; do aged $log; done
-	[[ $(on_terminal sc-seal t -A A --keep-local 6m) != *Ctrl-C* ]]
-	[[ $(on_terminal sc-seal u --keep-local 6M) != *Ctrl-C* ]]
-	[[ $(on_terminal sc-seal u --keep-local 6m -d) != *Ctrl-C* ]]
-	[[ $(sc-seal u --keep-local 6m 2>&1) != *Ctrl-C* ]]
-	equal "$(on_terminal sc-seal v w --keep-local 6m | grep -c Ctrl-C)" 1
-	equal "$(count t) $(count u) $(count v) $(count w)" '3 0 0 0'
 }
 
 @test "each limit that a log overrides is reported to a person, with the command that records it" {

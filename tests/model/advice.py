@@ -271,6 +271,7 @@ def ways_out(r: Refusal) -> list[Way]:
         if not applies(r, sentence):
             continue
         certain = not re.search(r"\b(if|unless)\b|on a new replica|archive's owner", sentence)
+        certain = certain or "to restore it and add the new rows" in sentence  # that works even if the other log is alive
         ways += [way_of(r, text, certain) for text in re.split(r", or |, (?=run sc-.*, or )", sentence)]
     return [way for way in ways if way]
 

@@ -414,7 +414,7 @@ class Seal(Deleting, commands=("sc-seal",)):
             self.fault("not-sealed", f"did not seal the rows {spans(unsealed)}")
         if self.command.has("--archive") and (not self.log.store or archive.owner == local.owner):
             # Shipping leaves no hole, and needs the previous owner's commit boundaries.
-            ships = self.command.has("--ship") and not self.log.store and not self.log.archiving.dropped
+            ships = self.command.ships and not self.log.store and not self.log.archiving.dropped
             ships = ships and not causes.is_damaged(world, self.log) and not archive.sealed & local.journaled
             trusted = archive.broken | archive.unwatched | (self.log.archiving.confirmed if self.may_idle else set())
             if left := {row for row in (local.rows if ships else local.sealed) - trusted if not archive.covers(row)}:

@@ -140,7 +140,8 @@ def append_twice_at_once(world: World, log: Log) -> None:
 
 
 def sealing(world: World, log: Log) -> str:
-    return f"sc-seal {log.path}" + " --force" * world.chance(0.8) + " --compact" * world.chance(0.1)
+    options = " --force" * world.chance(0.8) + " --compact" * world.chance(0.1) + " --ship none" * world.chance(0.5)
+    return f"sc-seal {log.path}{options}"
 
 
 @operation(7, always=True, beside="leader backup routine")
@@ -156,7 +157,7 @@ def run_normally(world: World, log: Log) -> None:
 @operation(3, about="damage", beside="leader routine")
 def ship(world: World, log: Log) -> None:
     if log.archiving.place:
-        run(world, f"sc-seal {log.path} --ship{archive_option(log)}")
+        run(world, f"sc-seal {log.path}{archive_option(log)}")
 
 
 @operation(5, always=True, beside="leader backup routine")

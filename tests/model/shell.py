@@ -24,7 +24,7 @@ PATIENCE_S = 30  # two default leases; the operator then reads the warnings of a
 VALUED = set(
     "--after --age --archive --backup --before --count --from --interval --jump --keep-archive --keep-local --keep-rows "
     "--keep-store --lease-ttl --lines --listen --log --metrics-file --poll --ready-fd --resume --resume-start --schema "
-    "--scrub --seal-options --skip-bad --source --store --to".split()
+    "--scrub --seal-options --ship --skip-bad --source --store --to".split()
 )
 
 SECOND_USER = 1500
@@ -61,6 +61,11 @@ class Command:
     @property
     def path(self) -> str:
         return os.path.relpath(self.operands[0])
+
+    @property
+    def ships(self) -> bool:
+        """Whether sc-seal uploads unsealed rows. The model's watchers never have --ship."""
+        return self.has("--archive") and not self.has("--watch") and self.options.get("--ship") != "none"
 
     def has(self, *options: str) -> bool:
         return any(option in self.options for option in options)
