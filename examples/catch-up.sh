@@ -30,7 +30,7 @@ echo "caught up: $(wc -l <"$work/out") rows, the cursor is at $(cat "$work/curso
 # Without a server: the log and its archive are one sequence, by offset and by time.
 sc-catchup "$log" >"$work/out"
 cmp "$work/all" "$work/out" || give_up "the log and its archive do not contain all rows"
-sc-log read "$log" --archive "file://$work/backup" --last 20000 --payload | head -n 1
+sc-log read "$log" --last 20000 --payload | head -n 1
 hash=$(sc-catchup "$log" --verify | cut -d ' ' -f 1)
 [ "$hash" = "$(sc-catchup "file://$work/backup/trades" --verify | cut -d ' ' -f 1)" ] || give_up "the archive has a different hash"
 echo "verified: $hash"

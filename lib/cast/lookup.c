@@ -7,8 +7,9 @@
 static int by_time(struct sc_log *log, const struct sc_log_state *state, int64_t since_us,
 		   struct sc_lookup *l, struct sc_err *err)
 {
+	l->removed_us = sc_range_trimmed_us(log);
 	l->older = state->rows_before && (!state->rows || since_us <= state->first_us) &&
-		   !sc_range_excludes_trimmed(log, since_us);
+		   !sc_range_excludes(since_us, l->removed_us);
 	l->seek = (struct sc_feed_seek){ .by = SC_FEED_BY_TIME, .time_us = since_us };
 	return sc_log_offset_at(log, since_us, &l->start, err);
 }

@@ -13,6 +13,7 @@
 struct sc_lookup {
 	uint64_t start, end; /* the first matching row in the log; the log's end at that moment */
 	bool older;          /* removed rows may match too; `seek` finds them in an archive */
+	int64_t removed_us;  /* for sc_since: the time of the newest removed row; 0: not known */
 	struct sc_feed_seek seek;
 };
 

@@ -39,6 +39,9 @@ int sc_fill_new(const struct sc_fill_options *o, struct sc_range *range, struct 
 		sc_fill_free(f);
 		return rc;
 	}
+	/* An earlier start only finds the outage's first row, so it is no reason for a refusal. */
+	if (range->since_given && sc_history_excludes_removed(o->own.history, range->since_us))
+		range->from_given = true;
 	if (range->since_given && f->planned < f->groups.count)
 		range->since_us = MIN(range->since_us, f->groups.items[f->planned].began_us);
 	*ret_fill = f;

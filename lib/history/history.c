@@ -147,6 +147,7 @@ int sc_history_look(struct sc_history *h, struct sc_archive_state *ret_state, st
 		rc = sc_archive_refresh(h->archive, err);
 	} else if (!h->archive) {
 		rc = sc_archive_find(h->url, sc_log_name(h->log), h->settings, &h->archive, err);
+		h->is_unreachable = rc < 0;
 		if (rc == 0 &&
 		    strcmp(sc_archive_state(h->archive).stream_id, sc_log_stream_id(h->log)) != 0) {
 			sc_err_set(err, SC_E_CONFIG, TRIED,

@@ -64,7 +64,7 @@ int sc_history_last(struct sc_history *history, uint64_t count, uint64_t *ret_fr
 /*
  * Both for SELECTION. With --last, concurrent appends can make the range longer than requested, but
  * never shorter. Otherwise it waits for the rows of a period that has just ended (log/pending.h).
- * It warns once if removed rows may match --since or --last.
+ * SC_E_REFUSED: removed rows match --since. If their time is not known, it warns once instead.
  * SC_E_DATA: it would begin at the log's first row, and files before that are lost.
  */
 int sc_history_select(struct sc_history *history, const struct sc_selection *selection, bool follow,

@@ -24,6 +24,7 @@ struct sc_history {
 	uint64_t end;  /* what is wanted */
 	uint64_t warned; /* the last row of the damage that was last warned of */
 	bool warned_of_removed, warned_of_losses;
+	bool is_unreachable; /* the last attempt to open the archive failed */
 	bool stale;    /* the archive is to be seen anew before it is said what it holds */
 	bool shared;   /* by sc_history_share: url, log and archive are borrowed */
 	const struct sc_segment_skip *skip;

@@ -21,9 +21,7 @@ struct sc_source_outages {
 	struct sc_outage_tail tail;
 };
 
-/* Whether readers warn of outages: with --contiguous or -v, or at a terminal. */
-bool sc_outages_are_reported(bool contiguous);
-/* Those warnings, about the log or stream NAME. The second is false if there is nothing to report. */
+/* A reader's warnings, about the log or stream NAME. The second is false if there is nothing to report. */
 void sc_outage_describe(const struct sc_outage *outage, const char *name, struct sc_err *ret_warning);
 bool sc_outages_describe_counts(const struct sc_outage_counts *counts, const char *name,
 				struct sc_err *ret_warning);
@@ -40,11 +38,11 @@ int64_t sc_source_until_us(const struct sc_source *source);
 int sc_history_outages(struct sc_history *history, struct sc_bytes *lines, struct sc_err *err);
 
 /*
- * After a replay, if outages are reported: one warning for each source that lacks
+ * After a replay that neither follows nor prints outages: one warning for each source that lacks
  * messages in what was read. With CONTINUES, as from a cursor, an outage just before the first row counts.
  */
 void sc_history_warn_of_outages(const struct sc_replay *replay, bool continues);
-/* The same after a stop, for the rows that were printed, up to offset LIMIT. A follower has warned. */
+/* The same after a stop, for the rows that were printed, up to offset LIMIT. */
 void sc_history_warn_of_passed_outages(const struct sc_replay *replay, uint64_t limit,
 				       bool continues);
 

@@ -116,8 +116,10 @@ int sc_range_check(const struct sc_range *range, const char *tried, struct sc_er
 	return 0;
 }
 
-bool sc_range_excludes_trimmed(struct sc_log *log, int64_t since_us)
+int64_t sc_range_trimmed_us(struct sc_log *log)
 {
-	return sc_settings_check(log, NULL) == 0 && log->settings.floor_us &&
-	       log->settings.floor_us < since_us && sc_range_check_earliest(log, NULL) == 0;
+	const bool is_known = sc_settings_check(log, NULL) == 0 && log->settings.floor_us &&
+			      sc_range_check_earliest(log, NULL) == 0;
+
+	return is_known ? log->settings.floor_us : 0;
 }

@@ -31,7 +31,12 @@ int sc_range_resolve(const struct sc_range *range, struct sc_log *log, bool foll
 int sc_range_last(struct sc_log *log, uint64_t count, uint64_t *ret_from, struct sc_err *err);
 /* SC_E_DATA if rows before the first one held were lost rather than trimmed. */
 int sc_range_check_earliest(struct sc_log *log, struct sc_err *err);
-/* Whether every trimmed row is known to be older than SINCE. */
-bool sc_range_excludes_trimmed(struct sc_log *log, int64_t since_us);
+/* The time of the newest trimmed row, or 0 if that is not known. */
+int64_t sc_range_trimmed_us(struct sc_log *log);
+/* Whether rows up to REMOVED_US, which may be unknown, are all older than SINCE. */
+static inline bool sc_range_excludes(int64_t since_us, int64_t removed_us)
+{
+	return removed_us && removed_us < since_us;
+}
 
 #endif

@@ -32,8 +32,8 @@ struct sc_catchup_options {
 	/* Read to its end: connect; or why not (code 0: to its end). Not after sc_catchup_stop. */
 	void (*done)(void *arg, const struct sc_err *err);
 	/* The result of sc_catchup_seek; `done` follows. */
-	void (*found)(void *arg, const struct sc_feed_info *archive);
-	/* The archive's record of outages, before its rows. May be NULL. */
+	int (*found)(void *arg, const struct sc_feed_info *archive, struct sc_err *err);
+	/* The archive's record of outages, before its rows. */
 	int (*outages)(void *arg, const struct sc_feed_info *archive, struct sc_err *err);
 	void *arg;
 	uint64_t *sparse_from; /* or NULL; set to the archive's before its first row */

@@ -7,11 +7,6 @@
 #include "history/outages.h"
 #include "net/http/client/httphead.h"
 
-bool sc_subscription_wants_outages(const struct subscription *s)
-{
-	return s->o->selection.outages || sc_outages_are_reported(s->o->session.contiguous);
-}
-
 static void warn_of_fault(struct subscription *s, const struct sc_err *fault)
 {
 	if (!s->missed.has_warned_of_damage)
@@ -147,8 +142,7 @@ static bool has_end(const struct sc_session_options *o)
 void sc_subscription_outage_passed(void *arg, const struct sc_outage *outage)
 {
 	struct subscription *s = arg;
-	const bool warns = !has_end(&s->o->session) &&
-			   sc_outages_are_reported(s->o->session.contiguous);
+	const bool warns = !has_end(&s->o->session) && !s->o->selection.outages;
 	struct sc_err warning;
 
 	if (!warns && s->o->events.fd < 0)
@@ -180,11 +174,10 @@ void sc_subscription_outages_report(struct subscription *s)
 {
 	struct sc_err warning;
 
-	if (!sc_outages_are_reported(s->o->session.contiguous) ||
+	if (!has_end(&s->o->session) || s->o->selection.outages ||
 	    !sc_outages_describe_counts(&sc_delivery_outages(s->delivery)->taken,
 					sc_session_stream(s->session), &warning))
 		return;
-	if (!s->o->selection.outages)
-		sc_err_next(&warning, "--outages puts them among the rows");
+	sc_err_next(&warning, "--outages puts them among the rows");
 	sc_say_loss(&warning);
 }

@@ -134,7 +134,7 @@ int sc_reporter_init(struct sc_reporter *r, struct sc_pipe *pipe,
 }
 
 int sc_reporter_connect(struct sc_reporter *r, struct sc_client_options connection,
-			bool wants_outages, const struct sc_client_hooks *hooks, struct sc_err *err)
+			const struct sc_client_hooks *hooks, struct sc_err *err)
 {
 	char text[sizeof(SC_CONSUMER_HEADER ": ") + 3 * sizeof(r->report.name)];
 	struct sc_bytes header = sc_bytes_fixed(text, sizeof(text));
@@ -150,8 +150,7 @@ int sc_reporter_connect(struct sc_reporter *r, struct sc_client_options connecti
 	sc_percent_encode(&header, sc_span_str(r->report.name), "-._");
 	if (r->report.name[0])
 		headers[connection.header_count++] = sc_bytes_str(&header);
-	if (wants_outages)
-		headers[connection.header_count++] = SC_OUTAGES_HEADER ": 1";
+	headers[connection.header_count++] = SC_OUTAGES_HEADER ": 1";
 	connection.headers = headers;
 	rc = sc_pipe_connect(r->pipe, &connection, hooks, err);
 	free(headers);

@@ -36,7 +36,7 @@ struct sc_reporter {
 int sc_reporter_init(struct sc_reporter *r, struct sc_pipe *pipe, const struct sc_client_options *connection,
 		     const char *name, bool follows, uint64_t (*unfinished)(void *pipe), struct sc_err *err);
 /* As sc_pipe_connect, but the request asks for a named consumer's last run. */
-int sc_reporter_connect(struct sc_reporter *r, struct sc_client_options connection, bool wants_outages,
+int sc_reporter_connect(struct sc_reporter *r, struct sc_client_options connection,
 			const struct sc_client_hooks *hooks, struct sc_err *err);
 /* The subscription has connected, and then accepted a greeting. */
 void sc_reporter_opened(struct sc_reporter *r, const struct sc_client_opened *opened);
