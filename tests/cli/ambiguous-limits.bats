@@ -22,10 +22,10 @@ rows() { sc-catchup -q "$1" | jq -sc 'map(.[1])'; }
 @test "sc-seal refuses 6m, and each advised spelling does what it says" {
 	run -64 sc-seal t --keep-local 6m
 	[[ $output == *"--keep-local: '6m' is ambiguous; write 6min, 6mo or 6MiB" ]]
-	equal "$(rows t)" '[400,2]'
-	equal "$(sc-seal t --keep-local 6MiB 2>&1; rows t)" '[400,2]'
-	equal "$(sc-seal t --keep-local 6mo 2>&1; rows t)" '[2]'
-	equal "$(sc-seal t --keep-local 6min 2>&1; rows t)" '[]'
+	[[ $(rows t) == '[400,2]' ]]
+	[[ $(sc-seal t --keep-local 6MiB 2>&1; rows t) == '[400,2]' ]]
+	[[ $(sc-seal t --keep-local 6mo 2>&1; rows t) == '[2]' ]]
+	[[ $(sc-seal t --keep-local 6min 2>&1; rows t) == '[]' ]]
 }
 
 @test "any number of m is refused, and as many M as could be months" {
@@ -35,7 +35,7 @@ rows() { sc-catchup -q "$1" | jq -sc 'map(.[1])'; }
 	[[ $output == *'write 1y6min or 1y6mo' ]]
 	for limit in 49M 6MB 500d30m; do sc-seal t --keep-local $limit; done
 	sc-seal t -A A --keep-archive 121M
-	equal "$(rows t)" '[400,2]'
+	[[ $(rows t) == '[400,2]' ]]
 }
 
 @test "sc-log and sc-serve refuse it with the same advice, and record nothing" {
@@ -53,7 +53,7 @@ rows() { sc-catchup -q "$1" | jq -sc 'map(.[1])'; }
 
 @test "a recorded limit is printed in a spelling that is accepted" {
 	run -0 --separate-stderr sc-log migrate t --keep-local 1800s --keep-local 8192K
-	equal "$output" 'retention is --keep-local 30min --keep-local 8MiB'
+	[[ $output == 'retention is --keep-local 30min --keep-local 8MiB' ]]
 	sc-log create -q u ${output#retention is }
-	equal "$(sc-log info --json u | jq -c .retention)" "$(sc-log info --json t | jq -c .retention)"
+	[[ $(sc-log info --json u | jq -c .retention) == "$(sc-log info --json t | jq -c .retention)" ]]
 }

@@ -84,7 +84,7 @@ restores_nested() {
 	run -66 sc-log restore new --all --archive "$1"
 	[[ $output == *'1 of 2 not restored'* && $(ls new) == orders ]]
 	eval "$(grep -o 'sc-log restore --all DIR.*' <<<"$output" | sed s/DIR/new2/)"
-	equal "$(count new/orders) $(count new2/trades)" '3 4'
+	[[ "$(count new/orders) $(count new2/trades)" == '3 4' ]]
 }
 
 @test "info and restore --all fail on nested archives in a directory, and the advice restores them" {

@@ -21,7 +21,7 @@ rows() { sc-catchup -q "$1" | jq -sr 'map(.[1]) | join(" ")'; }
 	[[ $output == *"'data/binance/trades' has the same name"* && $output != *restore* ]]
 
 	sc-seal data/kraken/trades --archive other
-	equal "$(rows backup/trades), $(rows other/trades)" 'binance more, kraken'
+	[[ "$(rows backup/trades), $(rows other/trades)" == 'binance more, kraken' ]]
 	sc-log check data/kraken/trades
 }
 
@@ -33,5 +33,5 @@ rows() { sc-catchup -q "$1" | jq -sr 'map(.[1]) | join(" ")'; }
 	rm -r data/binance
 	eval "$(grep -o 'mv -T [^;]*' <<<"$output")"
 	sc-seal data/kraken/trades --archive backup
-	equal "$(rows backup/trades)" 'binance kraken'
+	[[ $(rows backup/trades) == 'binance kraken' ]]
 }

@@ -16,7 +16,7 @@ count() { sc-catchup -q "$1" | wc -l; }
 has_rows() { [[ $(count "$1") == "$2" ]]; }
 
 @test "after status 0, a restore has every row" {
-	equal "$(sc-seal t --archive A 2>&1)" ''
+	[[ $(sc-seal t --archive A 2>&1) == '' ]]
 	sc-log check t --max-unarchived 1ms
 	sc-log restore -q copy --archive A/t --copy
 	diff <(sc-log read t) <(sc-log read copy)
@@ -59,9 +59,11 @@ has_rows() { [[ $(count "$1") == "$2" ]]; }
 	[[ -n $(find s3/bucket/t -name '*.blocks') && -z $(find s3/bucket/u -name '*.blocks') ]]
 }
 
-@test "the check advises a job that has failed to ship as it did before" {
-	sc-seal t --archive A --ship none
-	run ! sc-seal t --archive A --ship none --metrics-file missing/file </dev/null
-	run ! sc-log check t
-	[[ $output == *"run: sc-seal t --archive file://$PWD/A --ship none"* ]]
+@test "the check's advice for a failed job repeats its --ship none" {
+	s3_mock
+	sc-seal t --archive s3://bucket --ship none
+	s3_rules '{"deny":["PutObject"]}'
+	run -77 sc-seal t --archive s3://bucket --ship none --force
+	run -2 sc-log check t
+	[[ $output == *'run: sc-seal t --archive s3://bucket --ship none'* ]]
 }
