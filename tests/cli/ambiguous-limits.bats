@@ -1,5 +1,5 @@
 # A retention limit such as 6m is refused before anything is deleted or recorded, and the advised spellings work.
-# shellcheck disable=SC2154 # bats sets output
+# shellcheck disable=SC2154,SC2086 # bats sets output; commands and options are split on purpose
 
 load ../lib/common
 

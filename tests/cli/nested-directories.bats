@@ -1,5 +1,5 @@
 # A subdirectory with logs of its own fails every command that takes a directory of logs or archives.
-# shellcheck disable=SC2154 # bats sets output and stderr
+# shellcheck disable=SC2154,SC2030,SC2031 # bats sets output, also for helpers
 
 load ../lib/common
 load ../interop/s3mock
