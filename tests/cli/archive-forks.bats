@@ -94,8 +94,8 @@ teardown() { sc_teardown; }
 	seq 4 6 | sc-log append -q other/t
 	sc-seal other/t --archive B --force
 	run -79 sc-catchup other/t --from 1
-	run -0 sc-catchup other/t --since 1h
-	[[ $output == *'rows before offset 4 were removed'* ]]
+	run -79 sc-catchup other/t --since 1h
+	[[ $output == *'reaches back into removed rows'* ]]
 }
 
 @test "an older copy of the owner learns of a hole that was accepted since" {

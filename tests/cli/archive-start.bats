@@ -171,20 +171,17 @@ prints() { # FIRST LAST ARGUMENT...
 	equal "$output" "$(seq 9 10)"
 }
 
-@test "every reader warns once if removed rows may match --since or --last" {
+@test "if rows were removed, every reader refuses --since, and prints what is left for --last" {
 	for first in 1 11 21; do
 		ship $first $((first + 9)) --force --keep-rows 1 --keep-archive 1B
 	done
 	for reader in 'sc-catchup t' 'sc-catchup A/t' 'sc-catchup t --reverse' 'sc-log read t' 'sc-log read t --archive A'; do
 		read -ra words <<<"$reader"
-		for option in --since=1h --last=11; do
+		run -79 --separate-stderr "${words[@]}" --since=1h
+		equal "${#lines[@]} ${#stderr_lines[@]}" '0 1'
+		for option in --payload --last=10 --last=11; do
 			run -0 --separate-stderr "${words[@]}" $option
-			equal "${#lines[@]} ${#stderr_lines[@]}" '10 1'
-			[[ $stderr == *"rows before offset 21 were removed and may match ${option%=*}"* ]]
-		done
-		for option in --payload --last=10; do
-			run -0 --separate-stderr "${words[@]}" $option
-			equal "$stderr" ''
+			equal "${#lines[@]} $stderr" '10 '
 		done
 	done
 }
@@ -243,7 +240,7 @@ lose_trimmed_first_piece() {
 	sc-seal t --archive A --accept-loss
 	serve server t
 	run -0 --separate-stderr sc-sub "$url/t" --catch-up --last 9 --until-end
-	[[ $stderr == *'were removed and may match --last'* ]]
+	[[ $stderr == *'cannot count them'* ]]
 }
 
 # Release ec17ee64 leaves epoch.json as it is when it gives rows up.
@@ -318,14 +315,12 @@ lose_trimmed_first_piece() {
 	[[ $output == *'this loss was accepted; continue after'* ]]
 }
 
-@test "an emptied log warns of --since, and advises no archive unless it has one" {
+@test "an emptied log refuses --since, unless its archive has the rows" {
 	seq 5 | sc-log append -q --create t
 	trim
-	run -0 sc-log read t --since 1h
-	[[ $output == *'may match --since' ]]
+	run -79 sc-log read t --since 1h
 	ship 6 10 --force
 	trim
-	run -0 sc-log read t --since 1h
-	[[ $output == *'may match --since; use --archive'* ]]
+	run -79 sc-log read t --since 1h --archive none
 	equal "$(sc-log read t --since 1h --archive A --payload)" "$(seq 6 10)"
 }

@@ -68,57 +68,44 @@ rows() {
 }
 
 @test "--time-from orders the merge, keeps each log's order, and carries a time over null" {
-	put a <<<$'1 0 {"at":30}\n2 0 {"at":-5}\n3 0 {}\n4 0 {"at":50}'
-	put b <<<$'1 9 {"at":20}\n2 9 {"at":null}\n3 9 {"at":40}'
+	put a <<<$'1 0 {"at":1600000030}\n2 0 {"at":1599999995}\n3 0 {}\n4 0 {"at":1600000050}'
+	put b <<<$'1 9 {"at":1600000020}\n2 9 {"at":null}\n3 9 {"at":1600000040}'
 	for program in .at '.at | values' '.at, "ignored"'; do
 		[[ $(rows sc-catchup a b --time-from "$program") == 'b1 b2 a1 a2 a3 b3 a4' ]]
 	done
 	run -0 sc-catchup a --time-from .at --times --from 2 --to 3
-	[[ $output == $'[2,-5,{"at":-5}]\n[3,-5,{}]' ]]
+	[[ $output == $'[2,1599999995000000,{"at":1599999995}]\n[3,1599999995000000,{}]' ]]
 	run -0 --separate-stderr sc-catchup b --time-from .at --times --from 2 --to 2
 	[[ $output == '[2,1700000000009000,{"at":null}]' ]]
-	[[ $(rows sc-catchup -q a b --time-from .at --since 2023-11-14T22:13:20.005Z) == 'b1 b2 b3' ]]
 }
 
 @test "rows before a log's first time do not hold it back, and a log without times gets a warning" {
 	put a <<<$'1 0 {"id":1}\n2 1 {"id":2}'
 	sc-seal a --force
-	put a <<<$'3 2 {"T":1000}\n4 2 {"T":3000}'
-	put b <<<$'1 3 {"T":2000}\n2 3 {"T":4000}'
+	put a <<<$'3 2 {"T":1600001000}\n4 2 {"T":1600003000}'
+	put b <<<$'1 3 {"T":1600002000}\n2 3 {"T":1600004000}'
 	[[ $(rows sc-catchup a b --time-from .T 2>err) == 'a1 a2 a3 b1 a4 b2' && ! -s err ]]
 	run -0 sc-catchup a --time-from .T --times --last 3 --count 1
-	[[ $output == '[2,1000,{"id":2}]' ]]
+	[[ $output == '[2,1600001000000000,{"id":2}]' ]]
 
 	put stamped <<<$'1 0 {}\n2 4 {}\n3 9 {"at":1700000000008000}'
 	[[ $(rows sc-catchup stamped b --time-from .at 2>err) == 'stamped1 b1 b2 stamped2 stamped3' ]]
 	[[ $(<err) == *"warning: --time-from finds no time in log 'b': "*'append times apply' ]]
 }
 
-@test "times in another unit get a warning where the unit matters, and its advice works" {
+@test "logs with times in different units are merged by the instant" {
 	put ms <<<$'1 0 {}\n2 0 {"milliseconds":1700000000002}'
 	put us <<<'1 0 {"us":1700000000001000}'
-	for options in '--speed 1x' '--unique .'; do
-		# shellcheck disable=SC2086 # a list
-		run -0 --separate-stderr sc-catchup ms --time-from .milliseconds $options
-		[[ ${#lines[@]} -eq 2 && $stderr == *"wrong unit in log 'ms': 1700000000002 micro"*1973* ]]
-	done
-	[[ $stderr =~ as\ in\ \'(.*)\' ]]
-	[[ $(rows sc-catchup ms us --speed 1x --time-from ".us // (${BASH_REMATCH[1]})" 2>err) == 'ms1 us1 ms2' && ! -s err ]]
-	run -0 sc-catchup ms us --time-from '.us // .milliseconds'
-	[[ $output == *"wrong unit in log 'ms'"* && $output != *"in log 'us'"* ]]
-	run -0 sc-catchup us --speed 1x --time-from 1700000000000000000
-	[[ $output == *'after the year 5000'* ]]
+	[[ $(rows sc-catchup ms us --speed 1x --time-from '.us // .milliseconds' 2>err) == 'ms1 us1 ms2' && ! -s err ]]
 }
 
-@test "a time that is not an integer gives status 65 with the log and the row" {
-	put a <<<$'1 0 {"seconds":1}\n2 0 {"seconds":3}'
-	put b <<<$'1 0 {"seconds":2}\n2 0 {"seconds":1700000000.25}'
+@test "a result that is not a time gives status 65 with the log and the row" {
+	put a <<<$'1 0 {"seconds":1700000001}\n2 0 {"seconds":1700000003}'
+	put b <<<$'1 0 {"seconds":1700000002}\n2 0 {"seconds":"soon"}'
 	run -65 --separate-stderr sc-catchup a b --time-from .seconds --payload
-	[[ $output == $'{"seconds":1}\n{"seconds":2}' ]]
-	[[ $stderr == *"on row '2' in log 'b': 1700000000.25 is not a time"*"'.seconds * 1e6 | round'" ]]
-	sc-catchup a b --time-from '.seconds * 1e6 | round' --times >got
-	has got '["b",2,1700000000250000,'
-	for program in '"1"' true 9223372036854775807 -9223372036854775808 '.seconds.x'; do
+	[[ $output == $'{"seconds":1700000001}\n{"seconds":1700000002}' ]]
+	[[ $stderr == *"on row '2' in log 'b': \"soon\" is not an epoch time"* ]]
+	for program in '"1"' true 1e30 -9223372036854775808 '.seconds.x'; do
 		run -65 sc-catchup a --time-from "$program"
 		[[ $output == *"on row '1': "* ]]
 	done
@@ -132,7 +119,7 @@ rows() {
 	[[ $(rows sc-catchup a b --speed 10x) == 'a1 b1 a2 b2' ]]
 	((${EPOCHREALTIME/./} - began >= 400000))
 	began=${EPOCHREALTIME/./}
-	sc-catchup b --speed 1x --time-from '. * 100000' >got
+	sc-catchup b --speed 1x --time-from '. * 100000 + 1e15' >got
 	((${EPOCHREALTIME/./} - began >= 200000))
 }
 
@@ -234,9 +221,7 @@ rows() {
 	put a <<<$'1 0 {"k":1,"at":0}\n2 1 {"k":2,"at":9000000}'
 	put b <<<$'1 2 {"k":2,"at":1000000}\n2 3 {"k":1,"at":1500000}'
 	[[ $(rows sc-catchup a b --unique .k --unique-within 2s) == 'a1 a2' ]]
-	[[ $(rows sc-catchup a b --unique .k --unique-within 2s --time-from .at) == 'a1 b1 a2' ]]
-	prints /dev/null sc-catchup -q a b --unique .k --unique-within 2s --time-from .at \
-		--since 2023-11-14T22:13:20.003Z
+	[[ $(rows sc-catchup a b --unique .k --unique-within 2s --time-from '.at + 1e15') == 'a1 b1 a2' ]]
 }
 
 @test "with --unique, any --since gives the rows of the full merge" {

@@ -320,7 +320,7 @@ displace() { sc-log restore -q other/t --archive archive >/dev/null 2>&1; }
 	sc-sub "$url/t" --from 10 --until-end --catch-up >got
 	same got <(between 10 13)
 	run -0 --separate-stderr sc-sub "$url/t" --last 6 --until-end --catch-up
-	[[ $stderr == *'rows before offset 10 were removed and may match'* ]]
+	[[ $output == "$(between 10 13)" ]]
 }
 
 @test "a restored log that was trimmed into its gap is read with --max-replay, and from a time in the gap" {

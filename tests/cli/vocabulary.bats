@@ -90,13 +90,13 @@ compare() { # [SC-SUB OPTION...]; each case is the number of rows, then the opti
 	compare
 }
 
-@test "removed rows that may match cause a warning" {
+@test "removed rows that match refuse --since, but not --last" {
 	evict
 	serve server t
-	for option in --last=4 --since="$t4"; do
-		run -0 --separate-stderr sub "$option" --until-end
-		[[ ${#lines[@]} -eq 3 && $stderr == *"offset 10 were removed and may match ${option%=*}; use --catch-up"* ]]
-	done
+	run -79 --separate-stderr sub --since "$t4" --until-end
+	[[ -z $output && $stderr == *'removed rows'*'--from earliest'* ]]
+	run -0 --separate-stderr sub --last 4 --until-end
+	[[ ${#lines[@]} -eq 3 ]]
 }
 
 @test "--last counts rows, not offsets" {
