@@ -41,11 +41,14 @@ teardown() {
 	prints <(echo '[2,2]') sc-log read t -c c -n 1
 }
 
-@test "a batch that leaves input unread causes one warning" {
-	run -0 --separate-stderr sc-log read t --exec-rows 100 --exec 'read -r row'
-	[[ $(grep -c 'without reading all rows' <<<"$stderr") == 1 ]]
-	run -0 sc-log read t --exec-rows 100 --exec 'cat >/dev/null'
-	[[ -z $output ]]
+@test "a command that reads part of its batch fails at once, and the advice works" {
+	for recovery in --exec-retries=0 --exec-retries=3 --exec-skip=failed; do
+		run -1 --separate-stderr sc-log read t -c c --exec-rows 100 "$recovery" --exec 'read -r row; echo "$row"'
+		[[ $output == '[1,1]' && $(<c) == 0 && ! -s failed ]]
+		[[ ${#stderr_lines[@]} == 1 && $stderr == *'read only some of its lines'*'cat >/dev/null'*'grep -q'* ]]
+	done
+	run -0 sc-log read t -c c --exec-rows 100 --exec 'read -r row; cat >/dev/null'
+	[[ -z $output && $(<c) == "$(sc-log read t | wc -l)" ]]
 }
 
 @test "a local reader finishes only acknowledged rows with --ack-fd" {

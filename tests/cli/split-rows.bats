@@ -22,20 +22,16 @@ each_line() { # [LINE at which it fails]
 	done
 }
 
-@test "a command that reads one of the lines is reported despite -q, and the advice works" {
-	run -0 --separate-stderr sub -q -p --exec 'read -r n; echo $n'
-	[[ $output == $'1\n4' && ${#stderr_lines[@]} == 1 && $stderr == *'without reading all lines'*'while read'* ]]
-	rm c
+@test "a command that reads one of the lines fails, and the advice works" {
+	run -1 --separate-stderr sub -q -p --exec 'read -r n; echo $n'
+	[[ $output == 1 && $(<c) == 0 && ${#stderr_lines[@]} == 1 && $stderr == *'only some of its lines'*'while read'* ]]
 	run -0 sub -p --exec 'while read -r n; do echo $n; done'
 	[[ $output == "$(seq 6)" ]]
 }
 
-@test "a command that ignores its input is reported only without -q" {
+@test "a command that ignores its input succeeds" {
 	run -0 sub --exec true
-	[[ $output == *'without reading all lines'* ]]
-	rm c
-	run -0 sub -q --exec true
-	[[ -z $output ]]
+	[[ -z $output && $(<c) == 2 ]]
 }
 
 @test "a consumer that acknowledges each line gets a row again if it fails in that row" {
