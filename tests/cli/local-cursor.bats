@@ -35,15 +35,15 @@ at() { [[ $(cat c) == "$1" ]]; }
 	run -64 sc-catchup t -c c --verify
 }
 
-@test "--start applies only without a cursor, and --from overrides one" {
+@test "--start applies only without a cursor, and --from cannot go back before one" {
 	run -0 job --start latest
 	[[ -z $output && $(<c) == 8 ]]
 	add 9 9
 	[[ $(job --start latest) == 9 ]]
 	rm c
 	[[ $(job --start 7 -n 1) == 7 && $(job --start 7 -n 1) == 8 ]]
-	run -0 job --from 2 -n 1
-	[[ $output == *'overrides cursor'*2 && $(<c) == 8 ]]
+	run -64 job --from 2 -n 1
+	[[ $output == *'would repeat'* && $(<c) == 8 ]]
 	run -0 job --last 5
 	[[ $output == *'cursor overrides --last'*$'\n9' ]]
 	run -64 job --start 1 --last 1

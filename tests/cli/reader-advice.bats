@@ -60,7 +60,7 @@ situations() {
 		ranged;aged;--from 2;79;always;@(--archive file://*/A/aged|--catch-up)
 		tail;aged;;0 3;terminal;offsets 1 to 2 are only in the archive*--archive file://*/A/aged
 		ranged;prices;--to 2;0 1 2;never;
-		sub;prices;;0;terminal;add --from earliest
+		sub;prices;;0 1 2 3 4;never;
 		tail;aged;-n 10;0 3;always;before offset 3 were removed
 		tail;aged;-n +2;79;always;--archive file://*/A/aged
 		tail;aged;-n +1;0 3;loud;--archive file://*/A/aged

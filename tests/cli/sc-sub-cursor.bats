@@ -77,6 +77,7 @@ killed_before_first_row() {
 	new_log 0
 	killed_before_first_row add --start latest
 	killed_before_first_row add --start latest
+	new_log 0
 	killed_before_first_row add
 }
 
@@ -199,11 +200,12 @@ killed_before_first_row() {
 @test "an explicit offset overrides the cursor with a warning" {
 	new_log 5
 	echo 3 >c
-	run -0 --separate-stderr sub --offset 1 --count 1
+	run -0 --separate-stderr sub --after 0 --count 1
 	[[ $output == 1 && $stderr == *"overrides cursor file 'c', which holds 3"* ]]
-	stream+='?offset=2'
+	[[ $(<c) == 3 ]]
+	stream+='?offset=5'
 	run -0 --separate-stderr sub --count 1
-	[[ $output == 2 && $stderr == *"overrides cursor file 'c'"* && $(<c) == 3 ]]
+	[[ $output == 5 && $stderr == *"overrides cursor file 'c'"* && $(<c) == 5 ]]
 }
 
 @test "Durable Streams: --start, overrides and unusable cursors" {
@@ -216,10 +218,10 @@ killed_before_first_row() {
 	mv c saved
 	run -0 sub --start "$(<saved)" --until-end
 	[[ $output == 3 ]]
-	run -0 --separate-stderr sub --offset earliest --count 1
+	run -0 --separate-stderr sub --at -1 --count 1
 	[[ $output == 1 && $stderr == *"overrides cursor file 'c'"* ]]
 	killed_before_first_row post --start latest
-	killed_before_first_row post --live sse
+	killed_before_first_row post --start latest --live sse
 	for text in '' 'a b' '\0' "$(seq -s '' 200)"; do
 		printf %b "$text" >c
 		refused 65

@@ -66,7 +66,7 @@ browse() { node "$SC_TESTS/interop/status-page.js" "$1" "$port"; }
 	record_month
 	rm month/sealed/*03-*03.*
 	serve server month late
-	sc-sub "$url/month" --name billing --until-end
+	sc-sub "$url/month" --name billing --start latest --until-end
 	browse timeline
 }
 

@@ -56,7 +56,7 @@ reads() {
 	same <(tail -2 want) got
 
 	# Live only.
-	start subscriber sc-sub --cursor live --count 2 "$url/trades"
+	start subscriber sc-sub --cursor live --start latest --count 2 "$url/trades"
 	wait_for test -e live
 	tell 'rows 2'
 	await subscriber

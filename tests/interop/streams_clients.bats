@@ -83,7 +83,7 @@ both() {
 	[[ $output == 5 ]]
 	run -0 sub --at "$(printf '%016d_%016d' 0 "$after")" --until-end --payload "$url/s"
 	[[ $output == 5 ]]
-	run -0 sub --until-end "$url/s"
+	run -0 sub --start latest --until-end "$url/s"
 	[[ -z $output ]]
 	# --create with a stream that is there: the same type is no matter, another one is told
 	run -0 pub --create application/json "$url/s" </dev/null

@@ -26,7 +26,7 @@ shorten_timer() {
 # add_script NAME COMMAND [OPTION]...: sc-sub@NAME runs COMMAND for each row of the log NAME.
 add_script() {
 	echo "$2" >"root/etc/sc/$1.sh"
-	printf '%s\n' "URL=ws://127.0.0.1:8765/$1" "SC_SUB_OPTIONS='--exec \"sh /etc/sc/$1.sh\" ${*:3}'" >"root/etc/sc/sub-$1"
+	printf '%s\n' "URL=ws://127.0.0.1:8765/$1" "SC_SUB_OPTIONS='--start latest --exec \"sh /etc/sc/$1.sh\" ${*:3}'" >"root/etc/sc/sub-$1"
 	inside systemctl enable --now --quiet "sc-sub@$1"
 	wait_for test -s "root/var/lib/sc-sub/$1.cursor"
 }

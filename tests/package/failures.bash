@@ -103,7 +103,7 @@ cause_quiet_failures() {
 	add_capture half 'SC_CAPTURE_OPTIONS=--options-file /etc/sc/half.options'
 
 	add_capture job
-	printf '%s\n' URL=ws://127.0.0.1:8765/job 'SC_SUB_OPTIONS=--exec false --exec-skip job.skipped' >root/etc/sc/sub-job
+	printf '%s\n' URL=ws://127.0.0.1:8765/job 'SC_SUB_OPTIONS=--start latest --exec false --exec-skip job.skipped' >root/etc/sc/sub-job
 	inside systemctl start sc-sub@job
 }
 

@@ -13,9 +13,11 @@ struct sc_start {
 
 /* Does the cursor belong to the stream that greets us? */
 int sc_start_check_cursor(const struct sc_start *start, const struct sc_greeting *g, struct sc_err *err);
-/* After the first greeting: the default start, and "earliest" without --catch-up, omit rows.
- * HAS_ELAPSED: the range ends in the past, and so begins at the earliest row by default. */
-void sc_start_explain(const struct sc_start *start, const struct sc_greeting *g, bool has_elapsed);
+/* At the first greeting: refuses an explicit offset that would repeat finished rows. */
+int sc_start_check_offset(const struct sc_start *start, const struct sc_greeting *g,
+			  const struct sc_delivery *delivery, struct sc_err *err);
+/* After the first greeting: "earliest" without --catch-up omits rows. */
+void sc_start_explain(const struct sc_start *start, const struct sc_greeting *g);
 /* Adds the remedy to the refusal ERR if the cursor is beyond the server's end. Returns its code. */
 int sc_start_advise(const struct sc_start *start, const struct sc_client_ended *ended, struct sc_err *err);
 

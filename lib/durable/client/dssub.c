@@ -105,7 +105,8 @@ static const char *begin_at(struct sc_dssub *s)
 		return s->o->offset;
 	if (cursor && sc_cursor_exists(cursor))
 		return sc_cursor_text(cursor);
-	return s->o->start ? s->o->start : "now";
+	s->needs_start = cursor && !s->o->start;
+	return s->o->start ? s->o->start : cursor || s->o->until_end ? "-1" : "now";
 }
 
 static int set_up_read(struct sc_dssub *s, struct sc_err *err)
@@ -116,12 +117,14 @@ static int set_up_read(struct sc_dssub *s, struct sc_err *err)
 				       .until_end = s->o->until_end,
 				       .held_max = s->body.max };
 	struct sc_cursor *cursor = sc_delivery_cursor(s->delivery);
+	uint64_t position = 0;
 
 	if (cursor && sc_cursor_exists(cursor) &&
 	    !sc_ds_offset_valid(sc_span_str(sc_cursor_text(cursor))))
 		return sc_cursor_reject(cursor, err);
-	if (s->o->offset)
-		sc_delivery_override(s->delivery);
+	(void)sc_ds_position(sc_span_str(o.offset), &position);
+	if (s->o->offset && sc_delivery_override(s->delivery, position + 1, err) < 0)
+		return SC_E_USAGE;
 	return sc_dsread_new(&o, &s->read, err);
 }
 

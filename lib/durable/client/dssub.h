@@ -21,7 +21,7 @@ struct sc_dssub_options {
 	struct sc_events_options events;
 	bool until_end;
 	const char *offset;     /* NULL: where the cursor says, else `start` */
-	const char *start;      /* NULL: "now" */
+	const char *start;      /* NULL: "now", or "-1" with until_end; a new cursor needs an empty stream */
 	enum sc_ds_live live;
 };
 

@@ -49,7 +49,7 @@ int sc_dssub_identify(struct sc_dssub *s, const struct sc_httphead *head, struct
 
 	if (!sc_httphead_find(head, "Sc-Stream-Id", 0, &id) || id.len >= sizeof(s->stream_id))
 		id = sc_span("", 0);
-	if (cursor)
+	if (cursor && !s->needs_start)
 		return sc_cursor_bind(cursor, id, err);
 	if (!s->stream_id[0])
 		memcpy(s->stream_id, id.data, id.len);
@@ -77,6 +77,11 @@ static int save_start(struct sc_dssub *s, struct sc_err *err)
 
 	if (!cursor || !s->served || s->result.rows || s->o->offset)
 		return 0;
+	if (s->needs_start && !sc_dsread_waits(s->read))
+		return 0;
+	if (s->needs_start && sc_cursor_bind(cursor, sc_span_str(s->stream_id), err) < 0)
+		return err->code;
+	s->needs_start = false;
 	offset = sc_dsread_offset(s->read);
 	if (sc_span_is(offset, "now") || sc_span_is(offset, "-1"))
 		return 0;
@@ -110,6 +115,8 @@ static int deliver(struct sc_dssub *s, const struct sc_ds_message *m, struct sc_
 	uint64_t key = m->position;
 	int rc = 0;
 
+	if (s->needs_start)
+		return sc_delivery_require_start(s->delivery, err);
 	s->result.rows++;
 	sc_meter_add(1, 0);
 	sc_client_proved(s->pipe.client);
@@ -151,7 +158,7 @@ uint64_t sc_dssub_undelivered(struct sc_dssub *s)
 	uint64_t count = sc_delivery_undelivered(s->delivery);
 	struct sc_ds_message m;
 
-	while (!sc_delivery_complete(s->delivery) && sc_dsread_next(s->read, &m))
+	while (!s->needs_start && !sc_delivery_complete(s->delivery) && sc_dsread_next(s->read, &m))
 		count++;
 	return count;
 }

@@ -31,6 +31,7 @@ struct sc_dssub {
 	uint64_t keys; /* given to offsets that are no numbers */
 	struct sc_subscription_result result;
 	bool refused, page_due;
+	bool needs_start;         /* a new cursor has none: it is created only if the stream is empty */
 	bool answered;            /* a response is complete, or an attempt has failed */
 	bool served;              /* a request has succeeded */
 	struct sc_err refusal;    /* the last one that was retried */
