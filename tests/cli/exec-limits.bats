@@ -91,8 +91,6 @@ teardown() {
 	run -0 --separate-stderr sc-sub "$url/t" --start earliest --until-end
 	[[ $stderr == *'add --catch-up' ]]
 	[[ $(sc-sub "$url/t" --start earliest --until-end --catch-up | wc -l) == 310 ]]
-	run -0 sc-sub "$url/t" -c c --until-end
-	[[ $output == *'add --start earliest' ]]
 }
 
 @test "ordinary mistakes name their remedies" {

@@ -80,7 +80,7 @@ greeting() { echo "{\"streamcast\":$1,\"stream\":\"t\",\"end_offset\":3,\"replay
 	add 0 0
 	serve server t
 	start replay sc-sub "$url/t" --from 1 --speed 1x
-	start live sc-sub "$url/t" -c c --speed 0.000001
+	start live sc-sub "$url/t" -c c --start latest --speed 0.000001
 	wait_for lines replay.out 2
 	wait_for test -e c
 	for row in 1 2; do

@@ -72,7 +72,7 @@ warns() {
 @test "a live start knows earlier keys, and a reconnection keeps them" {
 	put 1 12
 	serve server t
-	start sub sc-sub "$url/t" "${unique[@]}" --cursor c --retry-wait 50ms
+	start sub sc-sub "$url/t" "${unique[@]}" --cursor c --start latest --retry-wait 50ms
 	wait_for test -e c
 	put 13 35
 	wait_for grep -qx 35 c

@@ -31,7 +31,7 @@ each_line() { # [LINE at which it fails]
 
 @test "a command that ignores its input succeeds" {
 	run -0 sub --exec true
-	[[ -z $output && $(<c) == 2 ]]
+	[[ -z $output && $(<c) == 3 ]]
 }
 
 @test "a consumer that acknowledges each line gets a row again if it fails in that row" {
