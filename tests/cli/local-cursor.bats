@@ -124,6 +124,6 @@ at() { [[ $(cat c) == "$1" ]]; }
 	run -74 bash -c 'ulimit -f 500; sc-log read short --payload --cursor file >out'
 	[[ $(<file) -eq 256000 ]]
 	lines out 256000
-	sc-log read short --payload --cursor pipe | dd bs=600001 count=1 iflag=fullblock of=/dev/null
+	sc-log read short --payload --cursor pipe | dd bs=600002 count=1 iflag=fullblock of=/dev/null
 	[[ $(<pipe) -eq 300000 ]]
 }
