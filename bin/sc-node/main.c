@@ -226,7 +226,7 @@ static const struct sc_opt ctl_options[] = {
 };
 
 static const struct sc_verb verbs[] = {
-	{ "pub", "[CHANNEL SUBJECT [JSON|-]]", 0, 3,
+	{ "pub", "[CHANNEL SUBJECT JSON|-]", 0, 3,
 	  "publish one message, or one per line of standard input", pub_options,
 	  sizeof(struct node_opts), run_pub },
 	{ "sub", "CHANNELPAT [SUBJECTPAT]", 1, 2,
@@ -235,7 +235,7 @@ static const struct sc_verb verbs[] = {
 	{ "node", "[CHANNELPAT [SUBJECTPAT]]", 0, 2,
 	  "publish input lines and print received messages", node_options, sizeof(struct node_opts),
 	  run_node },
-	{ "request", "CHANNEL SUBJECT [JSON|-]", 2, 3, "publish a request and print the reply",
+	{ "request", "CHANNEL SUBJECT JSON|-", 2, 3, "publish a request and print the reply",
 	  request_options, sizeof(struct node_opts), run_request },
 	{ "reply", "CHANNEL SUBJECTPAT -- CMD [ARG]...", 3, -1,
 	  "reply to requests with the output of a command", reply_options, sizeof(struct node_opts),
@@ -261,7 +261,7 @@ static const struct sc_example examples[] = {
 	{ "Reply with plain text", "sc-node reply rpc time.request --raw -- date" },
 	{ "Reply to requests with a script",
 	  "sc-node reply rpc 'order.*.request' --endpoint api -- ./serve.sh" },
-	{ "Send a request without data", "sc-node request rpc time.request" },
+	{ "Send a request without data", "sc-node request rpc time.request null" },
 	{ "Send a request and wait up to two seconds",
 	  "sc-node request rpc order.get.request 42 --timeout 2s" },
 	{ "Count the queued messages", "sc-node ctl stats | jq .queued" },

@@ -168,7 +168,7 @@ reports() {
 	broker
 	seq -f '["c%g","x",1]' 10000 | sc-node pub -q
 	reports limit warning 'new channels are refused'
-	sc-node pub c1 other
+	sc-node pub c1 other null
 }
 
 @test "the limit of endpoints is reported, and /stats lists them" {
@@ -176,7 +176,7 @@ reports() {
 	seq -f '["system","endpoint.create",["e%g"]]' 10000 | sc-node pub -q --endpoint e1
 	reports limit warning 'new endpoints are refused'
 	stats '.per_endpoint | length == 10000'
-	sc-node pub -q jobs x --endpoint e2
+	sc-node pub -q jobs x null --endpoint e2
 }
 
 @test "pub and the broker warn once of messages that reach no endpoint" {
@@ -184,7 +184,7 @@ reports() {
 	run -0 publish 3
 	[[ ${#lines[@]} == 1 && $output == *'warning: line 1 reached no endpoint'*'sc-node ctl subscribe'* ]]
 	healthy
-	run -0 sc-node pub -q jobs x
+	run -0 sc-node pub -q jobs x null
 	[[ -z $output ]]
 	run -0 queue 3
 	[[ -z $output ]]

@@ -1,4 +1,4 @@
-# sc-node warns a person whose piped data it did not read, and its advice sends that data. `script` provides the terminal.
+# sc-node refuses a message without data, and its advice sends the piped input.
 # shellcheck disable=SC2154 # `run` sets output, and `ready` sets port
 
 load ../lib/common
@@ -16,13 +16,8 @@ setup() {
 
 teardown() { sc_teardown; }
 
-at_terminal() { SHELL=/bin/bash script -qec "$1" /dev/null </dev/null; }
-
-# The pipe holds the whole input before COMMAND starts.
-piped() { at_terminal "{ cat input; : >written; } | { until rm written 2>/dev/null; do sleep 0.01; done; $1; }"; }
-
 advised_command() { # CHANNEL SUBJECT
-	sed -n "s/\r//; s/CHANNEL/$1/; s/SUBJECT\([^,]*$\|\"\)/$2\1/; s/.*pipe it into: //p" <<<"$output"
+	sed -n "s/CHANNEL/$1/; s/SUBJECT\([^,]*$\|\"\)/$2\1/; s/.*pipe it into: //p" <<<"$output"
 }
 
 received() { # DATA...
@@ -30,53 +25,26 @@ received() { # DATA...
 	same <(printf '%s\n' "$@") reader.out
 }
 
-@test "pub warns of unread input at a terminal, and each advised form works" {
-	run -0 piped 'sc-node pub orders submitted; cat >left'
-	[[ $output == *'warning: standard input was not read'* ]]
+@test "pub refuses a message without data, and each advised form works" {
+	run -64 bash -c '{ sc-node pub orders submitted; status=$?; cat >left; exit $status; } <input'
+	[[ $output == *'the data is missing'* ]]
 	same input left
-	run -0 piped "$(advised_command orders submitted)"
-	[[ -z $output ]]
-	run -0 at_terminal 'echo 7 | sc-node pub orders submitted -'
-	[[ -z $output ]]
-	run -0 piped 'sc-node pub orders submitted null'
-	[[ -z $output ]]
-	received null -1 '{"a":"b c"}' 7 null
+	bash -c "$(advised_command orders submitted)" <input
+	echo 7 | sc-node pub orders submitted -
+	sc-node pub orders submitted null <input
+	received -1 '{"a":"b c"}' 7 null
 }
 
-@test "request warns of unread input at a terminal, and each advised form works" {
-	run -0 at_terminal 'sc-node request rpc echo <input >replies'
-	[[ $output == *'warning: standard input was not read'* ]]
-	run -0 piped "$(advised_command rpc echo) >>replies"
-	[[ -z $output ]]
-	run -0 at_terminal 'echo 7 | sc-node request rpc echo - >>replies'
-	[[ -z $output ]]
-	run -0 piped 'sc-node request rpc echo null >>replies'
-	[[ -z $output ]]
-	same <(printf '%s\n' null -1 '{"a":"b c"}' 7 null) replies
-}
-
-@test "there is no warning about data that was never sent" {
-	stop broker
-	for command in 'pub orders submitted' 'request rpc echo'; do
-		run -69 at_terminal "sc-node $command <input"
-		[[ $output != *'standard input'* ]]
-	done
-}
-
-@test "there is no warning in a script, with -q, or without waiting input" {
-	local command
-
-	for command in 'pub orders submitted' 'request rpc echo'; do
-		run -0 bash -c "sc-node $command <input >/dev/null"
-		[[ -z $output ]]
-		run -0 at_terminal "sc-node $command -q <input >/dev/null"
-		[[ -z $output ]]
-		run -0 at_terminal "{ sc-node $command; sc-node $command </dev/null; : | sc-node $command; } >/dev/null"
-		[[ -z $output ]]
-	done
+@test "request refuses a message without data, and each advised form works" {
+	run -64 sc-node request rpc echo <input
+	[[ $output == *'the data is missing'* ]]
+	bash -c "$(advised_command rpc echo)" <input >replies
+	echo 7 | sc-node request rpc echo - >>replies
+	sc-node request rpc echo null <input >>replies
+	same <(printf '%s\n' -1 '{"a":"b c"}' 7 null) replies
 }
 
 @test "the usage of pub and request shows -" {
-	[[ $(sc-node pub -h) == *'[JSON|-]'* ]]
-	[[ $(sc-node request -h) == *'[JSON|-]'* ]]
+	[[ $(sc-node pub -h) == *'SUBJECT JSON|-'* ]]
+	[[ $(sc-node request -h) == *'SUBJECT JSON|-'* ]]
 }

@@ -106,18 +106,18 @@ usage() { # WORDS ARGUMENT...
 	echo tok1 >token
 	run -0 sc-node pub c s --endpoint x --token-file token
 	SC_TOKEN=tok2 run -0 sc-node pub c s --endpoint x
-	run -0 sc-node pub c s
+	run -0 sc-node pub c s null
 	jq -se '[.[] | select(.event == "joined")] | .[0].path == "/root/a b%?é" and .[0].authorization == null and
 		.[1].path == "/x" and .[1].authorization == "Bearer tok1" and .[2].authorization == "Bearer tok2" and
 		(.[3].path | test("^/[0-9A-Z]{26}$"))' broker.out
-	SC_TOKEN='a b' run -78 sc-node pub c s
+	SC_TOKEN='a b' run -78 sc-node pub c s null
 }
 
 @test "pub: one message, its data, reference and uid" {
 	fake
 	run -0 sc-node pub orders submitted '{"id":42,"total":9.5}' --uid 01KB88X0G0AAAAAAAAAAAAAAA2 --reference hex:00ff
 	[[ ${#lines[@]} == 1 && $output == *'warning: a message reached no endpoint'* ]]
-	run -0 sc-node pub orders submitted
+	run -0 sc-node pub orders submitted null
 	run -0 sc-node pub orders submitted - <<<'[1,
 		2]'
 	jq -se '[.[] | select(.channel == "orders")] | .[0].uid == "019ad08e82005294a5294a5294a52942" and .[0].reference == "00ff" and
@@ -254,11 +254,11 @@ usage() { # WORDS ARGUMENT...
 @test "commands have none of our descriptors but input, output and errors" {
 	broker
 	node s sub c --count 1 --exec 'ls -l /proc/$$/fd | grep -E " 9 ->|anon_inode|socket:"; echo looked'
-	sc-node pub c s
+	sc-node pub c s null
 	await s
 	[[ $(<s.out) == looked ]]
 	node r reply rpc '*' --raw --count 1 -- sh -c 'ls -l /proc/$$/fd | grep -E " 9 ->|anon_inode|socket:"; echo looked'
-	run -0 sc-node request --timeout 1m rpc a
+	run -0 sc-node request --timeout 1m rpc a null
 	[[ $output == '"looked\n"' ]]
 }
 
