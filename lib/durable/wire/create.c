@@ -6,6 +6,10 @@
 #define BAD 400
 #define CONFLICT 409
 
+_Static_assert(SC_JSON_DEPTH_MAX == 512 && SC_DS_MESSAGES_MAX == 4000000 &&
+		       SC_DS_FORK_DEPTH_MAX == 1000,
+	       "the refusals give these limits");
+
 static bool parse_fork(const struct sc_ds_request *request, struct sc_ds_asked *asked,
 		       struct sc_ds_answer *answer)
 {
@@ -146,7 +150,7 @@ bool sc_ds_create_source(const struct sc_ds_create *create, const struct sc_ds_s
 	if (asked->sub_offset && point < source->first)
 		return refuse(answer, BAD, "what Stream-Fork-Sub-Offset counts was trimmed");
 	if (source->fork_depth >= SC_DS_FORK_DEPTH_MAX)
-		return refuse(answer, CONFLICT, "too many forks of forks");
+		return refuse(answer, CONFLICT, "too many forks of forks; the limit is 1000");
 	*ret_point = point;
 	return true;
 }
@@ -221,9 +225,10 @@ bool sc_ds_create_body(struct sc_span body, struct sc_span type, const struct sc
 		result = sc_ds_messages_split(body, json, ret_messages);
 	}
 	if (result == SC_DS_SPLIT_INVALID)
-		return refuse(answer, BAD, "the body is not JSON");
+		return refuse(answer, BAD, "the body is not JSON, or has more than 512 levels");
 	if (result == SC_DS_SPLIT_TOO_MANY)
-		return refuse(answer, 413, "too many messages in one request");
+		return refuse(answer, 413,
+			      "too many messages in one request; the limit is 4000000");
 	return true;
 }
 
