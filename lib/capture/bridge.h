@@ -41,6 +41,8 @@ void sc_bridge_opened(struct sc_bridge *b, enum sc_bridge_request request);
 void sc_bridge_sent_cursor(struct sc_bridge *b); /* in a reply */
 void sc_bridge_message(struct sc_bridge *b, struct sc_span message, bool is_envelope);
 void sc_bridge_event_id(struct sc_bridge *b, struct sc_span id);
+void sc_bridge_stored_id(struct sc_bridge *b, struct sc_span id); /* before the first connection */
+bool sc_bridge_has_error(const struct sc_bridge *b); /* a message looks like the feed's complaint */
 /* Also for stored rows, before the first connection. Both cursors are JSON. */
 void sc_bridge_new_row(struct sc_bridge *b, struct sc_span former, struct sc_span cursor);
 void sc_bridge_known_row(struct sc_bridge *b, bool is_last_stored);

@@ -37,12 +37,22 @@ struct sc_span sc_split_next(struct sc_span *rest, struct sc_span separator)
 	return part;
 }
 
-static void take_message(struct sc_feed_connection *from, const struct sc_client_message *message)
+static void give_up(struct sc_feed_connection *from, const struct sc_err *err)
 {
-	if (from->o->standby)
-		sc_feed_standby_take(from, message);
+	from->capture->broken = true;
+	sc_pipe_give_up(from->pipe, err);
+}
+
+static void take_message(struct sc_feed_connection *from, struct sc_client_message message)
+{
+	struct sc_err err;
+
+	if (sc_feed_stream_add_name(from, &message.payload, &err) < 0)
+		give_up(from, &err);
+	else if (from->o->standby)
+		sc_feed_standby_take(from, &message);
 	else
-		sc_feed_rows_take(from->capture, message, true);
+		sc_feed_rows_take(from->capture, &message, true);
 }
 
 /* False if the capture has ended before the last part. */
@@ -51,9 +61,12 @@ static bool take_parts(struct sc_feed_connection *from, struct sc_client_message
 	struct sc_span rest = part.payload;
 
 	while ((part.payload = sc_split_next(&rest, from->o->separator)).len) {
+		struct sc_span later = rest;
+
 		if (sc_capture_count_reached(from->capture))
 			return false;
-		take_message(from, &part);
+		from->capture->split.has_more = sc_split_next(&later, from->o->separator).len > 0;
+		take_message(from, part);
 	}
 	return !from->capture->broken;
 }
@@ -106,7 +119,7 @@ static int take_frame(struct sc_feed_connection *from, struct sc_client_message 
 	if (rc < 0)
 		return rc;
 	if (!sc_split_applies(c->o, frame.binary))
-		take_message(from, &frame);
+		take_message(from, frame);
 	else if (c->writer && c->o->resume.program)
 		rc = take_resumable(from, &frame, err);
 	else
@@ -118,10 +131,8 @@ void sc_feed_split_take(struct sc_feed_connection *from, const struct sc_client_
 {
 	struct sc_err err;
 
-	if (!from->o->separator.len) {
-		take_message(from, frame);
-	} else if (take_frame(from, *frame, &err) < 0) {
-		from->capture->broken = true;
-		sc_pipe_give_up(from->pipe, &err);
-	}
+	if (!from->o->separator.len)
+		take_message(from, *frame);
+	else if (take_frame(from, *frame, &err) < 0)
+		give_up(from, &err);
 }

@@ -3,7 +3,8 @@
  * does, so that neither a lease nor a sync ever delays the loop.
  *
  * Owns      the thread, the pipe and the log. There is one in a process.
- * Errors    those of appender/appender.h and log/intake/intake.h. SC_E_BUSY: another node has led.
+ * Errors    those of appender/appender.h and log/intake/intake.h. SC_E_BUSY: another node has led,
+ *           or another capture records the feed.
  * Safety    the loop's thread.
  * Source    man/sc-capture.1, "APPENDING TO A LOG".
  */
@@ -34,7 +35,7 @@ int sc_feed_writer_start(struct sc_loop *loop, const struct sc_feed_writer_optio
 			 struct sc_feed_writer **ret_writer, struct sc_err *err);
 /* For the lines and marks. After a failure, the pipe has no reader. */
 int sc_feed_writer_fd(const struct sc_feed_writer *writer);
-bool sc_feed_writer_has_new_log(const struct sc_feed_writer *writer); /* it had no row at `ready` */
+bool sc_feed_writer_has_fixed_schema(const struct sc_feed_writer *writer); /* at `ready` */
 uint64_t sc_feed_writer_refused(const struct sc_feed_writer *writer); /* rows so far */
 uint64_t sc_feed_writer_receipts(const struct sc_feed_writer *writer);
 /*

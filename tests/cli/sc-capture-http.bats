@@ -166,30 +166,6 @@ while True:
 	saw 'request \(Range\|After\|Last-Event-ID\):' 'entries=s=1;i=2' 's=1;i=2' '{cursor}' '{cursor}'
 }
 
-@test "dropped event names cause one warning" {
-	feed http "$sse"$'event: message\ndata: 1\n\nevent: add\ndata: 7\n\nevent: delete\ndata: 7\n\n'
-	run -0 capture -n 1
-	[[ $output == 1 ]]
-	run -0 capture -n 3 --log t
-	[[ ${#lines[@]} == 1 && $output == *'add --envelope'* ]]
-	run -0 capture -n 3 --log t
-	[[ -z $output ]]
-	run -0 capture -n 3
-	[[ ${lines[*]} == '1 7 7' ]]
-	run -0 capture -n 3 --envelope --map .event
-	[[ ${lines[*]} == '"message" "add" "delete"' ]]
-	run -0 capture -n 3 --envelope --map .data
-	[[ ${lines[*]} == '1 7 7' ]]
-}
-
-@test "one name for all events causes a warning only on a terminal" {
-	feed http "$sse"$'event: next\ndata: 1\n\nevent: next\ndata: 2\n\n'
-	run -0 capture -n 2
-	[[ ${lines[*]} == '1 2' ]]
-	run -0 script -qec "sc-capture $url -n 1" /dev/null </dev/null
-	[[ $output == *'add --envelope'* ]]
-}
-
 @test "JSON is never read in place of server-sent events" {
 	server events http "$sse"$'data: 1\n\n' next http "$json"$'"maintenance"\n' next http "$sse"$'data: 2\n\n'
 	prints <(seq 2) capture --sse --header 'Accept: application/json' -n 2
