@@ -15,7 +15,7 @@
 #define SC_OPT_UNKNOWN "there is no option " /* an error's reason, before the option */
 
 /* Refuse a URL as VALUE if its PLACEHOLDER in the help text names only local paths, as FILE
- * and LOG do. WHAT names the argument in the error. */
+ * and LOG do, and a leading ~ if it may name one. WHAT names the argument in the error. */
 int sc_opt_check_path(const char *what, const char *placeholder, const char *value,
 		      struct sc_err *err);
 /* The same for each operand, by its word in SYNOPSIS ("LOG NAME", "LOG..."). */

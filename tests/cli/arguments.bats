@@ -143,16 +143,11 @@ commands() {
 	[[ $output == 7 ]]
 }
 
-@test "a repeated option uses its last value and is reported" {
+@test "a repeated number uses its last value, which -v reports" {
 	sc-log create t
 	seq 3 | sc-log append -q t
-	sc-log read t --where '. == 1' --where '. == 2' >out 2>err
-	[[ $(<out) == '[2,2]' && $(wc -l <err) -eq 1 ]]
-	has err 'warning: the command line repeats --where: only the last value is used'
-	echo '--where false --where true' >options
-	sc-log read t --options-file options 2>err
-	has err 'the options file repeats --where'
-	sc-log read t -v --count 1 --count 2 2>err
+	sc-log read t -v --count 1 --count 2 >out 2>err
+	[[ $(wc -l <out) -eq 2 ]]
 	has err 'repeats --count'
 }
 

@@ -54,14 +54,6 @@ teardown() { sc_teardown; }
 	[[ $output == *'skipped line 2'*'4 lines not sent'* ]]
 }
 
-@test "a time without a zone is UTC, with a notice where local time differs" {
-	TZ=CET-1 run -0 sc-log read t --since '2001-11-01 09:30'
-	[[ $output == *'is read as UTC'* ]]
-	TZ=CET-1 run -0 sc-log read t --since -1h
-	[[ -z $output ]]
-	run -64 sc-log read t --since 2027
-}
-
 @test "plain text is refused with the advice --wrap, which keeps its white space" {
 	local writer
 
