@@ -31,7 +31,7 @@ abc() {
 	[[ $output == '[31,"x"]' ]]
 	run -0 sub --offset earliest --count 2 --payload --filter 'type == "object"' "$url/s"
 	[[ $output == $'{"m":1}\n{"m":2.0}' ]]
-	run -0 sub --until-end "$url/s"
+	run -0 sub --start latest --until-end "$url/s"
 	[[ -z $output ]]
 }
 
