@@ -139,6 +139,7 @@ int sc_history_look(struct sc_history *h, struct sc_archive_state *ret_state, st
 	int rc = 0;
 
 	if (h->unknown.code) {
+		h->is_unreachable = true;
 		if (err)
 			*err = h->unknown;
 		return h->unknown.code;

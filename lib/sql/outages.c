@@ -1,4 +1,5 @@
 /* outages.c: the outages of a log or an archive, as a view. */
+#include "cli/say.h"
 #include "history/outages.h"
 #include "history/source.h"
 #include "log/report/outages.h"
@@ -14,7 +15,7 @@
 static void warn_of_outages(const struct sc_sql_view *view)
 {
 	const struct sc_sql_options *o = view->sql->options;
-	struct sc_replay replay = { .rows = &o->rows, .count = 1, .warn = o->store.warn };
+	struct sc_replay replay = { .rows = &o->rows, .count = 1, .warn = sc_say_loss };
 	struct sc_source source = { .o = &replay,
 				    .history = view->history,
 				    .from = view->from,

@@ -29,8 +29,6 @@ advises() {
 }
 
 log_and_server_advise() {
-	advises sc-log read t
-	advises sc-log tail t -n 50
 	is_silent 5 sc-log tail t -n 5
 	is_silent 10 sc-log read t --from 21
 	serve server t
@@ -41,6 +39,10 @@ log_and_server_advise() {
 
 @test "a damaged record" {
 	: >t/archive.json
+	run -65 sc-log read t
+	[[ $output == *'use --archive none' ]]
+	warns sc-log read t --archive none
+	is_silent 30 sc-log read t --archive A
 	log_and_server_advise
 }
 
@@ -52,6 +54,8 @@ log_and_server_advise() {
 	run ! sc-seal t --archive A
 	run ! sc-seal t --archive nodir
 	advises sc-catchup t -q
+	advises sc-log read t
+	advises sc-log tail t -n 50
 	log_and_server_advise
 	serve replaying t --replay-archive
 	warns sc-sub "$url/t" --from earliest --until-end

@@ -84,9 +84,7 @@ teardown() {
 	sc-seal t --archive A --force
 	seq 301 310 | sc-log append -q t
 	sc-seal t --archive A --force --keep-rows 1
-	run -0 --separate-stderr sc-log read t
-	[[ $stderr == *'offsets 1 to 300 are only in the archive'* ]]
-	[[ $(sc-log read t --archive "$(grep -o 'file://[^,]*' <<<"$stderr")" | wc -l) == 310 ]]
+	[[ $(sc-log read t | wc -l) == 310 ]]
 	serve server t
 	run -0 --separate-stderr sc-sub "$url/t" --start earliest --until-end
 	[[ $stderr == *'add --catch-up' ]]

@@ -28,18 +28,14 @@ interrupt() { # TEXT COMMAND...: once it has printed TEXT
 }
 warns_of() { [[ $(grep -c "0 gaps and $1 in this range" replay.err) == 1 ]]; }
 
-@test "a log and its archive, with --contiguous or -v" {
+@test "a log and its archive" {
 	s3_mock
 	mkdir -p s3/bucket
 	sc-seal -q t --force --archive s3://bucket/logs
 	for source in t s3://bucket/logs/t; do
-		for option in --contiguous -v; do
-			interrupt '4]' sc-catchup "$source" --speed 1x "$option"
-			warns_of '1 outage'
-		done
+		interrupt '4]' sc-catchup "$source" --speed 1x
+		warns_of '1 outage'
 	done
-	interrupt '4]' sc-catchup t --speed 1x
-	[[ ! -s replay.err ]]
 	interrupt '4]' sc-catchup t --speed 1x --from 4 --contiguous
 	[[ ! -s replay.err ]]
 }

@@ -35,8 +35,12 @@ situations() {
 	cat <<-'END'
 		all;prices;--last 2;0 3 4;never;
 		all;aged;--last 1;0 3;never;
-		all;aged;--last 2;0 3;always;before offset 3 were removed and may match --last
-		ranged;aged;--since 2020-01-02;0 3;always;before offset 3 were removed and may match --since
+		read tail;aged;--last 2;0 2 3;never;
+		catchup;aged;--last 2;0 3;never;
+		sub;aged;--last 2;0 3;loud;--catch-up
+		read;aged;--since 2020-01-02;0 2 3;never;
+		catchup sub;aged;--since 2020-01-02;79;always;use --since 2020-01-02T00:00:00.000001Z
+		catchup sub;aged;--since 2020-01-02 --from earliest;0 3;never;
 		ranged;aged;--since '2020-01-02 00:00:01';0 3;never;
 		all;prices;--last 4 -w '.p < 100';0 2 3 4;loud;missing or mistyped*tonumber[?]
 		all;prices;--last 4 -w '(.p | tonumber?) < 100';0 3 4;never;
@@ -54,16 +58,18 @@ situations() {
 		ranged;prices;--since 2020-01-04 --until now;0 4;never;
 		ranged;prices;--since 2021-01-01;0;range;no rows in that range
 		ranged;prices;--cursor c --last 1;0 2 3 4;loud;the cursor overrides --last: resuming at offset 2
-		ranged;aged;--cursor c;79;always;@(--archive file://*/A/aged|--catch-up)
-		read sub;aged;--from earliest;0 3;loud;@(--archive file://*/A/aged|--catch-up)
-		read sub;aged;--until 2020-01-04;0 3;always;@(--archive file://*/A/aged|--catch-up)
-		ranged;aged;--from 2;79;always;@(--archive file://*/A/aged|--catch-up)
-		tail;aged;;0 3;terminal;offsets 1 to 2 are only in the archive*--archive file://*/A/aged
+		read;aged;--cursor c;0 2 3;never;
+		catchup sub;aged;--cursor c;79;always;@(--archive|--catch-up)
+		read;aged;--from earliest;0 1 2 3;never;
+		sub;aged;--from earliest;0 3;loud;--catch-up
+		sub;aged;--until 2020-01-04;0 3;always;--catch-up
+		sub;aged;--from 2;79;always;--catch-up
+		tail;aged;;0 3;loud;offsets 1 to 2 are only in the archive*-n 10
 		ranged;prices;--to 2;0 1 2;never;
 		sub;prices;;0 1 2 3 4;never;
-		tail;aged;-n 10;0 3;always;before offset 3 were removed
-		tail;aged;-n +2;79;always;--archive file://*/A/aged
-		tail;aged;-n +1;0 3;loud;--archive file://*/A/aged
+		tail;aged;-n 10;0 1 2 3;never;
+		tail;aged;-n +2;0 2 3;never;
+		tail;aged;-n +1 --archive none;0 3;never;
 	END
 }
 
@@ -116,12 +122,10 @@ check_reader() {
 	done
 }
 
-@test "the advised archive has the removed rows" {
+@test "the archive has the removed rows" {
 	for start in --last=2 --since=2020-01-02 --from=2 --cursor=c; do
 		echo 1 >c
-		run --separate-stderr sc-log read aged "$start"
-		[[ $stderr =~ use\ (--archive .*)\ to\ (read|include) ]]
-		[[ "$(eval "sc-log read aged $start ${BASH_REMATCH[1]}" 2>&1)" == $'[2,2]\n[3,3]' ]]
+		[[ "$(sc-log read aged "$start" 2>&1)" == $'[2,2]\n[3,3]' ]]
 		echo 1 >c
 		[[ "$(sc-sub -q "$url/aged" "$start" --until-end --catch-up --archive A 2>&1)" == $'[2,2]\n[3,3]' ]]
 	done
@@ -129,8 +133,8 @@ check_reader() {
 
 @test "sc-sql's ranges get the same advice" {
 	[[ -f ${SC_DUCKDB:-} ]] || skip "needs DuckDB"
-	run -0 sc-sql -q aged --archive none --since 2020-01-02 'FROM log'
-	[[ $output == *'were removed and may match --since'* ]]
+	run -79 sc-sql -q aged --archive none --since 2020-01-02 'FROM log'
+	[[ $output == *'--from earliest'* ]]
 	run -0 script -qec "sc-sql prices --last 2 --to 2 'FROM log'" /dev/null </dev/null
 	[[ $output == *'--last counts from the end'* ]]
 	run -0 script -qec "sc-sql prices --since 'yesterday 14:30' --until 14:35 'FROM log'" /dev/null </dev/null
@@ -147,7 +151,7 @@ check_reader() {
 	for reader in 'sc-catchup aged' 'sc-catchup A/aged' 'sc-log read aged --archive A' "sc-sub --until-end $url/aged" \
 		"sc-sub --until-end --catch-up --archive A $direct/aged"; do
 		[[ $($reader -q --since '2020-01-03 00:00:01' 2>&1) == $'[4,4]\n[5,5]' ]]
-		[[ $($reader -q --since 2020-01-03 2>&1) == *'before offset 4 were removed'* ]]
+		[[ $($reader -q --since 2020-01-03 2>&1) == *'none from before 2020-01-03T00:00:00.000001Z'* ]]
 	done
 }
 
@@ -156,7 +160,7 @@ check_reader() {
 	sc-log backup prices copy
 	for log in prices copy; do
 		[[ -z $(sc-log read -q $log --since '2020-01-02 00:00:01' 2>&1 >/dev/null) ]]
-		[[ $(sc-log read -q $log --since 2020-01-02 2>&1) == *'were removed'* ]]
+		[[ $(sc-log read -q $log --since 2020-01-02 2>&1) == *'none from before 2020-01-02T00:00:00.000001Z'* ]]
 	done
 }
 
@@ -168,9 +172,9 @@ check_reader() {
 		sc-log trim -q shipped --before $before
 		[[ $(sc-log info shipped) == *"offsets 1 to $((before - 1)) are only in the archive"* ]]
 	done
-	run -0 sc-log read shipped
-	[[ $output =~ 'offsets 1 to 3 are only in the archive'.*' with --archive '([^,]+), ]]
-	[[ $(sc-log read shipped --archive "${BASH_REMATCH[1]}" | jq '.[1]') == "$(seq 5)" ]]
+	run -0 sc-log tail shipped
+	[[ $output =~ 'offsets 1 to 3 are only in the archive'.*' add -n '([0-9]+) ]]
+	[[ $(sc-log tail shipped -n "${BASH_REMATCH[1]}" | jq '.[1]') == "$(seq 5)" ]]
 	cp shipped/archive.json trimmed.json
 	sc-seal -q shipped --archive pieces --ship
 	[[ $(jq -c .pieces trimmed.json) == "$(jq -c .pieces shipped/archive.json)" ]]

@@ -59,7 +59,6 @@ struct subscription {
 int sc_subscription_check_complete(struct subscription *s, struct sc_err *err);
 
 /* outages.c, in the order of their calls. ARG is the subscription. */
-bool sc_subscription_wants_outages(const struct subscription *s);
 void sc_subscription_outages_opened(struct subscription *s, const struct sc_client_opened *opened);
 /* False if the text MESSAGE is not about outages. */
 bool sc_subscription_outages_message(struct subscription *s, struct sc_span message);
