@@ -25,9 +25,9 @@ pairs() {
 	done
 }
 
-@test "append --quiet warns of gaps, reordered offsets and an unterminated number" {
-	run -0 sc-log append --quiet --source up t < <(pairs 1 5 3)
-	[[ $output == *"warning: offset gap: no rows from 2 to 4"*"does not increase"* ]]
+@test "append --quiet warns of gaps and an unterminated number" {
+	run -0 sc-log append --quiet --source up t < <(pairs 1 5)
+	[[ $output == *"warning: offset gap: no rows from 2 to 4"* ]]
 	run -0 sc-log append --quiet t < <(printf '12345\n123')
 	[[ $output == *"warning: line 2: the input ends in a number"* ]]
 	run -0 sc-log append --quiet t < <(printf '"%01100000d"\n' 0)

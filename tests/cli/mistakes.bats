@@ -10,44 +10,16 @@ setup() {
 }
 teardown() { sc_teardown; }
 
-@test "append warns once when it nests the output of a reader" {
-	seq 3 | sc-log append -q --create numbers
-	for log in t numbers; do
-		sc-log read $log >in
-		run -0 sc-log append -q --create "nested-$log" <in
-		[[ ${#lines[@]} == 1 && $output == *--pairs*--bare* ]]
-		same in <(sc-log read "nested-$log" --payload)
-		[[ -z $(sc-log append -q --bare "nested-$log" <in 2>&1) ]]
-		same in <(sc-log append --create --pairs "copy-$log" <in 2>&1)
-	done
-	run -0 sc-log append -q t <<<$'[17,[1,2]]\n[17,"hb"]\n[17,"te",{}]\n[18,5,{}]'
-	[[ -z $output ]]
-}
-
-@test "a job whose log already has such rows is warned only at a terminal" {
-	printf '[1700000000,20.5]\n[1700000001,20.6]\n' >in
-	run -0 sc-log append -q t <in
-	[[ $output == *--pairs* ]]
-	run -0 sc-log append -q t <in
-	[[ -z $output ]]
-	run -0 sc-log append -q t <<<$'[1700000002,21]\n[1700000003,20.6]'
-	[[ -z $output ]]
-	run -0 script -qec 'sc-log append -q t <in' /dev/null </dev/null
-	[[ $output == *--pairs* ]]
-	run -0 sc-log append -q t <<<'[1,{"a":1}]'
-	[[ $output == *--pairs* ]]
-}
-
 @test "every program recognizes the output of --times" {
 	sc-log read t --times >in
-	run -0 sc-log append -q --create --evolve nested <in
+	run -64 sc-log append -q --create --evolve nested <in
 	[[ ${#lines[@]} == 1 && $output == *--mirror*--bare* ]]
 	sc-log append -q --create --evolve --mirror copy <in
 	same in <(sc-log read copy --times)
 	same <(sc-log schema in) <(sc-log read t | sc-log schema)
 	serve server --publish t
-	run -0 --separate-stderr sc-pub "$url/t" <in
-	[[ ${#stderr_lines[@]} == 1 && $stderr == *'[offset,time,msg]'*--pairs* ]]
+	run -64 --separate-stderr sc-pub "$url/t" <in
+	[[ $stderr == *'[offset,time,msg]'*--pairs* ]]
 	cp in relay.in
 	start relay sc-serve --listen 127.0.0.1:0 x=-
 	wait_for grep -qF '[offset,time,msg]' relay.err
@@ -120,9 +92,9 @@ teardown() { sc_teardown; }
 	[[ $output == *'Not a directory'* ]]
 }
 
-@test "an import without --mirror gets a warning" {
+@test "an import without --mirror is refused" {
 	for time in 1700000000.5 '"2024-01-01T00:00:00Z"'; do
-		run -0 sc-log append -q t <<<"[null,$time,{}]"
+		run -64 sc-log append -q t <<<"[null,$time,{}]"
 		[[ ${#lines[@]} == 1 && $output == *--mirror*--bare* ]]
 	done
 	run -0 sc-log append -q t <<<$'[null,"5m",{}]\n[null,7,{}]'

@@ -99,12 +99,12 @@ stored() { # LOG TEXT: each outage as OFFSET:ENDED_MINUTE
 	[[ $output == *outages.jsonl* && $(sc-log read t) == "$(pairs 1)" ]]
 }
 
-@test "a plain append stores the line as a message, and warns" {
+@test "a plain append refuses the line, and --bare stores it as a message" {
 	outage 1 2 >in
-	run -0 --separate-stderr sc-log append --create t <in
-	[[ $output == "[1,$(<in)]" && $stderr == *'a line of --outages'*--bare* ]]
+	run -64 --separate-stderr sc-log append --create t <in
+	[[ -z $output && $stderr == *'a line of --outages'*--bare* ]]
 	run -0 --separate-stderr sc-log append --bare t <in
-	[[ -z $stderr ]]
+	[[ $output == "[1,$(<in)]" && -z $stderr ]]
 	sc-log read t | copy --mirror m
 	stored m ''
 }

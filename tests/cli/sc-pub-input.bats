@@ -30,17 +30,6 @@ stored() { sc-sub --offset earliest --until-end --payload "$stream"; }
 	same <(cat in in) <(stored)
 }
 
-@test "a line that only looks like a pair keeps its first element, and the choice is announced once" {
-	for protocol in streamcast durable; do
-		"$protocol"
-		run -0 --separate-stderr sc-pub "$stream" <<<$'[17470,[1,2,3]]\n[5,{"a":1}]'
-		[[ $stderr == *'line 1 looks like [offset,msg]'*--pairs*--bare* && ${#stderr_lines[@]} -eq 1 ]]
-		run -0 --separate-stderr sc-pub --pairs "$stream" <<<'[6,[4]]'
-		[[ -z $stderr ]]
-		[[ $(stored) == $'[17470,[1,2,3]]\n{"a":1}\n[4]' ]]
-	done
-}
-
 @test "a final number without a newline is published with a warning" {
 	durable
 	run -0 --separate-stderr sc-pub "$stream" < <(printf '12345\n123')
@@ -154,24 +143,24 @@ stored() { sc-sub --offset earliest --until-end --payload "$stream"; }
 	[[ $output == *'--window has no effect'* ]]
 }
 
-@test "several lines of one row are reported despite --quiet, and both remedies store them" {
+@test "several lines of one row are refused, and one line for each row or --pairs stores them" {
 	printf '%s\n' '{"data":[{"n":1},{"n":2}]}' '{"data":[{"n":3},{"n":4}]}' | sc-log append -q --create t
 	serve source t
 	sc-sub "$url/t" --from 1 --until-end --filter '.data[]' >in
 	sc-sub "$url/t" --from 1 --until-end --filter '[.data[]]' >whole
 	for protocol in streamcast durable; do
 		"$protocol"
-		run -0 sc-pub -q --producer first "$stream" <in
-		[[ ${#lines[@]} -eq 1 && $output == *'line 2: it has the offset of the line before'*"'[.data[]]'"*--pairs* ]]
+		run -65 sc-pub -q --producer first "$stream" <in
+		[[ $output == *'line 2: offset 1 came before with another message'*"'[.data[]]'"* ]]
 		[[ -z $(sc-pub -q --producer second "$stream" <whole 2>&1) ]]
 		[[ -z $(sc-pub -q --pairs "$stream" <in 2>&1) ]]
-		[[ $(stored | tr -dc 0-9) == 1312341234 ]]
+		[[ $(stored | tr -dc 0-9) == 112341234 ]]
 	done
 	run -65 sc-pub -q --stream-seq skip "$stream" <in
 	[[ $output == *'one line for each row'* ]]
 	run -79 sc-log append -q --create --mirror mirror <in
-	run -0 sc-log append -q --create --source t copy <in
-	[[ $output == *'use --pairs instead of --source' ]]
+	run -65 sc-log append -q --create --source t copy <in
+	[[ $output == *--unnest* ]]
 	[[ $(sc-log append --pairs copy <in | wc -l) -eq 4 ]]
 }
 
@@ -183,11 +172,11 @@ stored() { sc-sub --offset earliest --until-end --payload "$stream"; }
 	streamcast
 	for writer in 'sc-log append rows' "sc-pub $stream" 'sc-serve --listen 127.0.0.1:0 t=-'; do
 		for form in merged timed; do
-			[[ $($writer <$form 2>&1 | grep -c 'looks like .name,offset,msg.*--payload') -eq 1 ]]
+			[[ $($writer <$form 2>&1 | grep -c 'may be .*name,offset,msg.*--payload') -eq 1 ]]
 		done
-		[[ $($writer --bare <merged 2>&1) != *'looks like'* && $($writer <bare 2>&1) != *'looks like'* ]]
+		[[ $($writer --bare <merged 2>&1) != *'may be'* && $($writer <bare 2>&1) != *'may be'* ]]
 	done
-	same <(cat merged timed merged bare merged timed merged bare) <(stored)
+	same <(cat merged bare merged bare) <(stored)
 	for writer in 'sc-log append rows --pairs' 'sc-log append rows --mirror' "sc-pub $stream --pairs"; do
 		# shellcheck disable=SC2086 # a command with its options
 		run -65 $writer <merged

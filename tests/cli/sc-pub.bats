@@ -61,7 +61,7 @@ usage() {
 @test "rows and pairs come in, lines go out as sc-log append would print them" {
 	logs
 	run -0 --separate-stderr pub "$url/rows" <<<$'{"a":1}\n\n [77,{"x": 1.0}] \n{"a":18446744073709551616}'
-	[[ $output == $'[1,{"a":1}]\n[2,{"x": 1.0}]\n[3,{"a":18446744073709551616}]' && $stderr == *'line 3 looks like [offset,msg]'* ]]
+	[[ $output == $'[1,{"a":1}]\n[2,[77,{"x": 1.0}]]\n[3,{"a":18446744073709551616}]' && -z $stderr ]]
 	run -0 pub "$url/typed" <<<$'{"b":"x","a":1}\n{"a":2}'
 	[[ $output == $'[1,{"a":1,"b":"x"}]\n[2,{"a":2,"b":null}]' ]]
 	run -0 sc-log read typed

@@ -44,7 +44,7 @@ with_stalled_subscriber() {
 
 @test "JSON lines are sent as sc-log append stores them" {
 	with_subscriber
-	printf '%s\n' '[17470,[1,2,3]]' '[null,2]' "{\"\$text\":\"pong\"}" '  ' $'{"a":\r1}\r' >input
+	printf '%s\n' '[1.5,2]' '[17470,[1,2,3]]' '[null,2]' "{\"\$text\":\"pong\"}" '  ' $'{"a":\r1}\r' >input
 	printf '"%05000000d"\n' 0 >>input
 	feed <input
 	ends_with 0
@@ -52,7 +52,7 @@ with_stalled_subscriber() {
 	sc-log append -q t <input
 	sc-log read t --payload | cmp - sub.out
 	run -1 has server.err warning
-	[[ $(grep -c 'use --pairs .* --bare' server.err) -eq 1 ]]
+	run -1 has server.err pairs
 }
 
 @test "--pairs removes offsets and stops at a line that is not a pair" {
