@@ -57,10 +57,9 @@ type_of() { sc-log info --json t | jq -r ".schema.properties.$1 | .\"x-sc-type\"
 	[[ $(sc-log read -p t | jq -s '[.. | numbers] | add') == 160 ]]
 }
 
-@test "a pair is recognized only if its message is an object" {
-	put '{"a":1}'
-	put '[7,{"a":2}]' '[42,1.5]'
-	sc-log read t --from 2 --payload | jq -c '.a // .sc_message' | same - <(printf '%s\n' 2 '[42,1.5]')
+@test "an array that looks like a pair is stored whole" {
+	put '{"a":1}' '[7,{"a":2}]' '[42,1.5]'
+	sc-log read t --from 2 --payload | jq -c .sc_message | same - <(printf '%s\n' '[7,{"a":2}]' '[42,1.5]')
 }
 
 @test "--unique ignores the nulls that a schema adds, and only those" {

@@ -43,7 +43,7 @@ server() {
 	sc-seal -q --force t --archive archive
 	sc-log reindex t
 	run -79 sc-log append --source "$name" t < <(pairs new 1 2 3)
-	sc-log restore restored --archive archive/t
+	sc-log restore restored --copy --archive archive/t
 	run -79 sc-log append --source "$name" restored < <(pairs new 1 2 3)
 	pairs old 1 2 3 | sc-log append -q --source "$name" restored
 	[[ $(sc-log source restored "$name") -eq 3 ]]
