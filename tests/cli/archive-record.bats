@@ -182,7 +182,7 @@ expire_rows_and_put_back_store() {
 	rm "${files[0]}"
 	run -1 sc-log reindex t
 	sc-seal t --archive B
-	sc-log read t --payload | cmp - <(seq 11 30)
+	sc-log read --archive none t --payload | cmp - <(seq 11 30)
 }
 
 @test "a replica counts its rows as unarchived after another one has started a new archive" {

@@ -26,7 +26,7 @@ seal() {
 # object FIRST: the path of the archived segment that starts at that offset.
 object() { printf 'my archive/t/sealed/%020d-%020d.ndjson.zst' "$1" $(($1 + 99)); }
 
-starts_at() { [[ $(sc-log read t | head -n 1) == "[$1,"* ]]; }
+starts_at() { [[ $(sc-log read --archive none t | head -n 1) == "[$1,"* ]]; }
 
 archived() { [[ $(sc-catchup "$archive/t" --verify) == *" 1-$1 $1 rows "* ]]; }
 

@@ -376,7 +376,7 @@ expire() {
 	run -66 sc-capture "$@" --resume . t/refused.jsonl
 	[[ $output == *'omit --resume'* ]]
 	sc-capture "$@" t/refused.jsonl
-	prints <(echo 1) sc-log read -q t --payload
+	prints <(echo 1) sc-log read --archive none -q t --payload
 }
 
 @test "a recovery tells two connections apart although an outage outlasts the first messages" {

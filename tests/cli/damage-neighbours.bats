@@ -132,7 +132,7 @@ partly_replaced() {
 	use_s3
 	partly_replaced truncate -s 100
 	sc-seal t -A "$archive" --keep-rows 1
-	equal "$(sc-log read t --payload)" "$(seq 4 6)"
+	equal "$(sc-log read --archive none t --payload)" "$(seq 4 6)"
 	cp -p "$replacement" intact
 	for harm in flip rm; do
 		$harm "$replacement"

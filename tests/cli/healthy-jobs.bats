@@ -234,7 +234,7 @@ poll() { # RESPONSE
 	overnight --archive A
 	serve server t
 	healthy '' sc-sub -q "$url/t" --until-end
-	healthy '[3,10]' sc-log tail t
+	healthy '[3,10]' sc-log tail -q t
 }
 
 within_limits() { healthy '' sc-log check -q --levels t --max-age 1m --max-missed 10m; }

@@ -93,11 +93,11 @@ pairs() {
 	sc-log read t
 }
 
-@test "read --since warns when removed rows may match" {
+@test "read --since is refused when removed rows match" {
 	seq 5 | sc-log append -q t
 	sc-log trim t --before 3
-	run -0 sc-log read t --since 2001-01-01
-	[[ $output == *"rows before offset 3 were removed"* ]]
+	run -79 sc-log read t --since 2001-01-01
+	[[ $output == *"reaches back into removed rows"* ]]
 }
 
 @test "--quiet hides a gap from no reader" {

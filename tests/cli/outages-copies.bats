@@ -170,12 +170,10 @@ stored() { # LOG TEXT: each outage as OFFSET:ENDED_MINUTE
 
 @test "sc-sql warns of outages in its range, and of a log that has no record of them" {
 	{ pairs 1 && outage 1 2 2 && pairs 2 3; } | copy --mirror t
-	run -0 --separate-stderr sc-sql -v t 'FROM log'
+	run -0 --separate-stderr sc-sql t 'FROM log'
 	[[ $stderr == *'0 gaps and 1 outage in this range'* ]]
 	run -0 --separate-stderr sc-sql -v --from 2 t 'FROM log'
 	[[ $stderr != *outage* ]]
-	run -0 --separate-stderr sc-sql t 'FROM log'
-	[[ -z $stderr ]]
 	sc-log read t | copy --mirror m
 	run -0 --separate-stderr sc-sql m 'FROM log_outages'
 	[[ $stderr == *'no record of outages'* ]]

@@ -71,7 +71,7 @@ delete() {
 }
 
 # The readers print the rows from offset $1 on, which may be "earliest".
-log_read() { sc-log read t --from "$1"; }
+log_read() { sc-log read --archive none t --from "$1"; }
 sub() { sc-sub "$plain/t" --from "$1" --until-end --retry 0; }
 streams() {
 	local offset=-1
@@ -134,7 +134,7 @@ check_replica() {
 	mkdir bucket
 	sc-log attach -q --store "$store" t
 	sc-log replicate --once --store "$store" new/t 2>err
-	same <(between "$first" 1e18) <(sc-log read new/t 2>/dev/null)
+	same <(between "$first" 1e18) <(sc-log read --archive none new/t 2>/dev/null)
 	[[ $(grep -o 'without the [0-9]*' err || echo 'without the 0') == "without the $lacking" ]]
 }
 

@@ -168,7 +168,7 @@ shipped() { find shelf -name '*.blocks' | wc -l; }
 	[[ $output == *'stay in the archive only'* ]]
 	first=$(sc-log info a/t --json | jq .first)
 	[[ $first -gt 1 ]]
-	same <(tail -n "+$first" <(sc-log read t)) <(sc-log read a/t)
+	same <(tail -n "+$first" <(sc-log read t)) <(sc-log read --archive none a/t)
 	run -64 --separate-stderr sc-log restore b/t --archive "$shelf" --keep-local 7
 	find shelf -name '*.blocks' | sort | head -n 1 | xargs rm
 	run -65 --separate-stderr sc-log restore b/t --archive "$shelf"

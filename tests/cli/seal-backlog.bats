@@ -116,7 +116,7 @@ fill() {
 	long_rows 500 | sc-log append small/t >>stored
 	sc-catchup small/t | cmp - stored
 	sc-seal small/t --archive A --force
-	sc-log read small/t --count 1 2>&1 | grep "$evicted"
+	sc-log info small/t | grep "$evicted"
 	long_rows 1 | sc-log append -q small/t
 	sc-seal small/t --archive A --force --keep-archive 1B
 	sc-log info small/t --json | jq -e '.archive.only == []'
