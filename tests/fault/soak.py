@@ -67,10 +67,11 @@ class Stream:
         self.writers = [Appender(soak, 1, self, RATE), Appender(soak, 2, self, RATE), Appender(soak, 3, self, RATE, "src")]
         self.sealer = Sealer(soak, self)
         first = "earliest" if retains else 1
-        self.follower = Reader(soak, "follower", self, lambda n: ("sc-log", "read", self.log, "--from", n, "--follow"), follows=True)
+        self.follower = Reader(soak, "follower", self,
+                               lambda n: ("sc-log", "read", self.log, "--archive=none", "--from", n, "--follow"), follows=True)
         self.cursor = Cursor(soak, "cursor", self, lambda start: ("sc-sub", self.url(), *start, "--contiguous"))
         self.readers = [
-            Reader(soak, "reader", self, lambda n: ("sc-log", "read", self.log, "--from", first)),
+            Reader(soak, "reader", self, lambda n: ("sc-log", "read", self.log, "--archive=none", "--from", first)),
             Reader(soak, "catchup", self, lambda n: ("sc-catchup", self.log, "--from", first)),
             ArchiveReader(soak, "archive", self, lambda n: ("sc-catchup", self.archive, "--from", first)),
             Reader(soak, "replay", self, lambda n: ("sc-sub", self.url(), "--offset", first, "--until-end", "--contiguous")),
@@ -105,7 +106,7 @@ class Stream:
     def read_on(self):
         """The rows that the truth has not yet: from the log, or where it gave them up, from the archive."""
         for _ in range(50):
-            done = run("sc-log", "read", self.log, "--from", self.truth.last + 1, ok=(0, 79))
+            done = run("sc-log", "read", self.log, "--archive=none", "--from", self.truth.last + 1, ok=(0, 79))
             self.truth.add(b"".join(line + b"\n" for line in whole_lines(done.out)))
             if done.status == 0:
                 return
@@ -149,7 +150,7 @@ class Stream:
 
     def check_parts(self):
         """Archive and log hold the truth between them, and overlap; their hashes agree."""
-        local = good("sc-log", "read", self.log).out
+        local = good("sc-log", "read", self.log, "--archive=none").out
         above = good("sc-catchup", self.archive, env=self.soak.env).out
         # A size limit may remove every local segment, but the archive always keeps its newest one.
         check(above, "the archive of", self.name, "is empty")
@@ -195,7 +196,7 @@ class Stream:
         anew = os.path.join(self.soak.folder, "anew", self.name)
         os.makedirs(os.path.dirname(anew), exist_ok=True)
         good("sc-log", "restore", anew, *self.seal_options[:2], env=self.soak.env)
-        held = good("sc-log", "read", anew).out
+        held = good("sc-log", "read", anew, "--archive=none").out
         first, next_offset = int(held[1:held.index(b",")]), self.truth.last + 1 + (1 << 20)
         check(held == self.truth.text(first, self.truth.size(first, self.truth.last)), self.name, "was made anew otherwise, from",
               first, "with", held.count(b"\n"), "rows; the end is", self.truth.last)
