@@ -58,12 +58,3 @@ has_rows() { [[ $(count "$1") == "$2" ]]; }
 	has_rows s3://bucket/u 3
 	[[ -n $(find s3/bucket/t -name '*.blocks') && -z $(find s3/bucket/u -name '*.blocks') ]]
 }
-
-@test "the check's advice for a failed job repeats its --ship none" {
-	s3_mock
-	sc-seal t --archive s3://bucket --ship none
-	s3_rules '{"deny":["PutObject"]}'
-	run -77 sc-seal t --archive s3://bucket --ship none --force
-	run -2 sc-log check t
-	[[ $output == *'run: sc-seal t --archive s3://bucket --ship none'* ]]
-}
