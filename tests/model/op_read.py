@@ -73,7 +73,7 @@ def read_and_verify(world: World, log: Log) -> None:
     check_merge(world)
     if not causes.damaged_rows(world, log):
         local = world.local(log).rows
-        expect(world, f"sc-log read {log.path}", [row for row in log.history if row in local])
+        expect(world, f"sc-log read {log.path} --archive none", [row for row in log.history if row in local])
         if (result := world.shell.query(f"sc-log verify {log.path}")).status:
             world.fault("no-cause", f"sc-log verify {log.path} failed, and the model finds nothing wrong; {result}")
 
@@ -145,7 +145,7 @@ def subscribe(world: World, log: Log) -> None:
 @operation(4, about="damage", beside="routine")
 def consume(world: World, log: Log) -> None:
     """One cron job keeps its cursor, whichever log it is pointed at. After a refusal it starts again."""
-    program, local = world.pick(["sc-log read", "sc-catchup"]), world.local(log).rows
+    program, local = world.pick(["sc-log read --archive none", "sc-catchup"]), world.local(log).rows
     command = f"{program} {log.path} --cursor job/cursor --exec cat --exec-rows 100"
     world.shell.sh("mkdir -p job")
     world.shell.note(command)
@@ -161,7 +161,7 @@ def consume(world: World, log: Log) -> None:
         world.fault("hidden", f"{command} skipped the rows {spans(skipped)} with status 0")
     elif result.status and stream == log.stream and last in log.history:
         at_hand = set(readable(world, log)) if program == "sc-catchup" else local & set(readable(world, log))
-        if at_hand.issuperset([last, *due]) and not (program == "sc-log read" and causes.damaged_rows(world, log)):
+        if at_hand.issuperset([last, *due]) and not (program != "sc-catchup" and causes.damaged_rows(world, log)):
             world.fault("no-cause", f"{command} failed, and the model finds nothing wrong; {result}")
     if result.status or not (rows or last):
         world.shell.sh("rm -r job")
@@ -176,7 +176,7 @@ def fail_and_retire(world: World, log: Log) -> None:
     """A named job fails. The audit after this step finds no alarm, because the name is then retired."""
     if world.full or world.read_only:
         return
-    job = f"sc-log read {log.path} --name trial --exec false"
+    job = f"sc-log read {log.path} --archive none --name trial --exec false"
     world.shell.note(job)
     has_failed = world.shell.query(job).status != 0
     report = json.loads(world.shell.query(f"sc-log check {log.path}").lines[0])
