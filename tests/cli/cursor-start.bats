@@ -14,9 +14,9 @@ teardown() { sc_teardown; }
 
 sub() { timeout "$SC_WAIT_S" sc-sub --payload --until-end "$@"; }
 
-# The streams t and empty of sc-streams, below $durable.
+# The streams t and empty of sc-streams, and the log t as "log", below $durable.
 serve_durable() {
-	ready durable sc-streams --listen 127.0.0.1:0 data
+	ready durable sc-streams --listen 127.0.0.1:0 --log log=t data
 	durable=http://127.0.0.1:$port/v1/stream
 	seq 5 | sc-pub -q --create application/json "$durable/t"
 	curl -fsS -X PUT -H 'Content-Type: application/json' "$durable/empty"
@@ -24,7 +24,7 @@ serve_durable() {
 
 @test "a new cursor needs a start on a stream with rows, and the refusal leaves nothing behind" {
 	serve_durable
-	for stream in "$url/t" "$durable/t" "${url/ws/http}/v1/stream/t"; do
+	for stream in "$url/t" "$durable/t" "$durable/log"; do
 		rm -f c c.stream-id
 		set -- "$stream" --cursor c --exec cat
 		run -64 --separate-stderr sub "$@"

@@ -139,7 +139,7 @@ count() { grep -cF -- "$2" "$1"; }
 @test "a refusal ends the program only when every node has refused" {
 	log rows 1
 	echo 'right' >right
-	echo 'wrong' >wrong
+	echo 'all wrong' >wrong
 	node a rows --token-file wrong
 	node b rows --token-file right
 	run -0 --separate-stderr sub -T right --from 1 --until-end "$a" "$b"

@@ -233,7 +233,7 @@ poll() { # RESPONSE
 @test "a probe of a server, and a plain tail of an archived log" {
 	overnight --archive A
 	serve server t
-	healthy '' sc-sub -q "$url/t" --until-end
+	healthy '' sc-sub -q "$url/t" --start latest --until-end
 	healthy '[3,10]' sc-log tail -q t
 }
 
