@@ -169,7 +169,7 @@ b_is_silent() { add 3000 '{"c":"a"}' '{"c":"b"}' && add 700 '{"c":"b"}' && add 1
 	refused 64 '--expect requires --max-age; give' sc-log check t --channel .c --expect list
 	refused 64 'check each log with its own list' sc-log check . --max-age 1m --channel .c --expect list
 	program='.c(' refused 3 'give --channel a jq program' check
-	refused 0 "for several results with ','" check --channel .d
+	refused 64 "for several results with ','" check --channel .d
 	printf '\r\n \n' >list
 	refused 3 'it is empty; write one channel on each line' check
 	seq 1000001 >list
