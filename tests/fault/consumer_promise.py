@@ -33,12 +33,12 @@ HALF_ROWS = 40
 PARALLEL_CASES = 6  # they mostly wait for cursors, which move once a second
 DELETED = "standard output was deleted"
 NO_SPACE = "No space left"
-REPEATED = "skipped"
 
 
 def is_accepted(case):
     refusals = (case.reader == "tail" and (case.unique or case.count or case.sink in ("exec", "exec-rows", "ack-fd")),
                 case.outages and case.sink == "sc-pub",
+                case.filter == "several" and case.sink in WRITERS,
                 case.fault == "restart" and case.reader != "sub" and case.sink != "sc-pub",
                 case.fault == "kill-consumer" and case.sink == "file")
     return not any(refusals)
@@ -110,10 +110,6 @@ class Trial:
         self.expected = lines_by_jq(self.case, self.messages)
         if self.case.count:
             job.count = draw_count(job.rng, self.first_half())
-        # sc-pub(1) and sc-log(1): a line that repeats an offset is skipped, with a warning.
-        self.skips_lines = self.case.sink in WRITERS and self.case.filter == "several"
-        if self.skips_lines:
-            self.expected = [next(row) for _, row in itertools.groupby(self.expected, offset)]
         self.seen = self.reached = 0  # lines that ended runs have received, and how far they got in `expected`
         self.resume_min = self.resume_max = 0  # where the next run may begin
         self.confirmed = 0  # the cursor before the fault
@@ -296,13 +292,12 @@ class Trial:
         self.await_cursor(rows[-2] if self.case.sink == "pipe" else len(self.messages))
         self.job.has_ended()
         survives_rotation = self.case.sink.startswith("exec") and self.case.fault in ("rotate", "rotate-twice")
-        if (self.case.fault in ("none", "restart") or survives_rotation) and not self.skips_lines:
+        if self.case.fault in ("none", "restart") or survives_rotation:
             check(not self.job.errors, "a healthy job is not quiet")
         self.end_reader(signal.SIGTERM)
         self.check_run()
         self.check_outages()
         check(not self.case.notes or list(dict.fromkeys(self.job.printed())) == self.expected, "printed lines are lost")
-        check(not self.skips_lines or REPEATED in self.job.errors, "the skipped lines are not reported")
         check(max(collections.Counter(self.job.received()).values()) <= 2, "a line came more than twice")
 
 

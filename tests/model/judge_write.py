@@ -176,6 +176,7 @@ class Append(Update, commands=("sc-log append",)):
             self.causes.add("damaged", damaged & self.local.aside)
         if self.command.has("--pairs"):  # copied rows no longer come from their source
             self.world.sent.update({row_id(line): 0 for line in self.command.stdin})
+        self.repeated = set(self.log.history) if self.log and self.command.has("--source") else set()
         self.must_warn = self.log and causes.is_future(self.world, self.log, self.local.tip) and not self.world.appenders
 
     def after(self, result: Result) -> None:
@@ -190,6 +191,7 @@ class Append(Update, commands=("sc-log append",)):
         world.adopt(log, result.lines)
         if log.damaged or world.incident:  # rows after a damaged block do not count as intact
             new = {row for row in log.history if row_id(row.line) in map(row_id, self.command.stdin)} - world.local(log).rows
+            new -= self.repeated
             log.damaged |= new
             log.flipped |= new
         stored = {row.line for row in log.history}

@@ -12,7 +12,7 @@ from appender import Appender
 from aside import capture_unmapped, delete_repeats
 from operations import archive_option, batch, create, feed_and_seal, operation, store_option
 from shell import Command, Result, read_until
-from state import Log, World, row_id
+from state import Log, Row, World, row_id, timeline
 
 
 @operation(10, always=True, beside="watcher routine")
@@ -114,17 +114,24 @@ def capture_and_recover(world: World, log: Log) -> None:
     run(world, f"sc-log append {log.path}{store_option(world, log)}", world.messages(3), insist=True, via=through_side_file)
 
 
+def source_rows(log: Log) -> list[Row]:
+    return [row for row in timeline(log.store.tip if log.store else log.tip) if row.source]
+
+
 def next_source(log: Log) -> int:
-    tip = log.store.tip if log.store else log.tip
-    while tip and not tip.source:
-        tip = tip.parent
-    return tip.source + 1 if tip else 1
+    rows = source_rows(log)
+    return rows[-1].source + 1 if rows else 1
 
 
 @operation(2)
 def append_from_source(world: World, log: Log) -> None:
-    """The input starts with lines that may be stored already."""
-    lines = world.messages(3, first_source=max(1, next_source(log) - world.pick([0, 1, 2])))
+    """The input starts with lines that are stored already. Other messages for their offsets would be refused."""
+    rows = source_rows(log)
+    repeats = rows[max(0, len(rows) - world.pick([0, 1, 2])) :]
+    if any(row in log.damaged or row.abandoned or row.source_forgotten for row in repeats):
+        repeats = []  # the log may have forgotten them, and would rightly store them again
+    lines = [f'[{row.source},{{"id":"{row_id(row.line)}"}}]' for row in repeats]
+    lines += world.messages(3 - len(lines), first_source=next_source(log))
     run(world, f"sc-log append {log.path} --source feed{store_option(world, log)}", lines, insist=True)
 
 
