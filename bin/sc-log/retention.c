@@ -29,7 +29,9 @@ static int parse_tier(const struct sc_opt_list *list, const char *rows, int inde
 	if (rows && (!sc_u64_parse(sc_span_str(rows), &tier->keep.rows) || !tier->keep.rows))
 		return sc_opt_clash(err, "cannot use --keep-rows", "it is not a number above 0",
 				    "specify a number of rows, forever or default");
-	return sc_keep_parse(list, index, &tier->keep, err);
+	if (sc_keep_parse(list, index, &tier->keep, err) < 0)
+		return sc_err_next(err, "%s; a log can also record forever or default", err->next);
+	return 0;
 }
 
 int retention_parse(const struct retention_opts *o, struct sc_retention *retention,

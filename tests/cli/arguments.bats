@@ -67,7 +67,7 @@ commands() {
 	sc-log append -q --create t <<<1
 	mkdir remote
 	refuses_url sc-log backup t "file://$PWD/remote"
-	has err 'sc-seal LOG --archive URL --ship'
+	has err 'sc-seal LOG --archive URL'
 	sc-seal t --archive "file://$PWD/remote" --ship
 	[[ $(sc-catchup remote/t) == '[1,1]' ]]
 }

@@ -121,7 +121,7 @@ heartbeats() { grep -c 'GET /trades .* 200' monitor.err; }
 @test "08: its command frees a full disk, and loses no row" {
 	mkdir data backup
 	unshare --map-root-user --mount mount -t tmpfs none data || skip "cannot mount a tmpfs"
-	guide print 08-check.md 'Free a full disk' | sed s/100M/1M/ >free
+	guide print 08-check.md 'Free a full disk' | sed s/100M/1MiB/ >free
 	unshare --map-root-user --mount sh -e <<-'END'
 		mount -t tmpfs -o size=20m none data
 		seq -f '{"n":"%01000.0f"}' 30000 | sc-log append -q --create data/trades || test $? = 74

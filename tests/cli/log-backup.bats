@@ -353,7 +353,7 @@ has_new_row_after() { # ROWS
 	sc-seal t --archive ar --ship
 	start_too_early
 	refuses 78 archive_other job
-	[[ $stderr == *'holds 105 rows'* && $stderr != *delete* && $advice == 'to restore'* ]]
+	[[ $stderr == *'holds 105 rows'* && $stderr != *delete* && $advice == *'only if it is lost, to restore'* ]]
 	follow_advice
 	job
 	has_new_row_after 105

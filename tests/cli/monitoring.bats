@@ -119,7 +119,7 @@ differs() { ! cmp -s "$1" "$2"; }
 	old_log
 	run -2 sc-log check t --max-unarchived 10m
 	[[ $output == *'1 row unarchived for up to 2h (limit 10m); no archive yet'* ]]
-	sc-seal t --archive archive --age none
+	sc-seal t --archive archive --age none --ship none
 	run -2 sc-log check t --max-unarchived 10m
 	sc-seal t --archive archive --age none --ship
 	run -0 sc-log check t --max-unarchived 10m
