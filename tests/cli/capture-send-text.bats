@@ -17,7 +17,7 @@ teardown() { sc_teardown; }
 	feed want 1 text 1
 	run -78 capture --send-file send --log t
 	[[ $output == *"'send'"*'line 1: '*'not UTF-8'*iconv*base64* && ! -e t ]]
-	for option in --send --heartbeat; do
+	for option in --send --heartbeat --reply; do
 		run -78 capture "$option" "$latin"
 		[[ $output == *"$option"*'not UTF-8'* ]]
 	done
