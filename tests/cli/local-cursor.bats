@@ -87,7 +87,7 @@ at() { [[ $(cat c) == "$1" ]]; }
 	sc-seal -q t --force --archive ar
 	add 9 10
 	sc-seal -q t --force --archive ar --keep-rows 1
-	run -79 job
+	run -79 job --archive none
 	[[ $output == *"offsets 3 to 8 from an archive, or skip them by writing 8 to cursor file 'c'" && $(<c) == 2 ]]
 	[[ $(job --archive ar -n 1) == 3 && $(sc-catchup t -c c -p -n 1) == 4 ]]
 	echo 8 >c

@@ -205,7 +205,7 @@ class Append(Update, commands=("sc-log append",)):
     def last_lines(self, log: Log) -> list[str]:
         """Fewer, if damage before them stops the reader."""
         most = len(self.command.stdin) + 30  # an earlier append may have left rows too
-        results = (self.world.shell.query(f"sc-log tail {log.path} --lines {count}") for count in range(most, 0, -1))
+        results = (self.world.shell.query(f"sc-log tail {log.path} -A none --lines {count}") for count in range(most, 0, -1))
         return next((result.lines for result in results if result.status == 0), [])
 
     def check_complete(self, log: Log) -> None:

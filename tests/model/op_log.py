@@ -35,7 +35,7 @@ def import_rows(world: World, log: Log, append: Command) -> Result:
     result = world.shell.run(dated(world.shell.now))
     if is_too_old(result):
         result = world.shell.run(append)
-        last = world.shell.query(f"sc-log tail {log.path} --lines 1 --times").lines
+        last = world.shell.query(f"sc-log tail {log.path} --archive none --lines 1 --times").lines
         if result.status == 0 and last and json.loads(last[0])[1] <= (world.shell.now + 60) * 10**6:
             world.fault("no-cause", f"{append} --mirror refused rows that are in order")
     elif result.status == 0 and world.shell.run(dated(world.shell.now - 61)).status == 0:
