@@ -392,7 +392,7 @@ differ() {
 	[[ -z $output ]]
 	tail -1 <<<"$stderr" | jq -e '.why == "stream_seq" and .offset == 10 and .line == 1 and .last_line == 1 and .status == 79'
 	run -65 --separate-stderr pub --stream-seq end "$url/s" <<<$'[11,1]\n[100,3]\n[99,4]\n[101,5]'
-	[[ ${#lines[@]} -eq 2 && $stderr == *"sc-pub: line 3: its offset is 99, and 100 came before it; sort the input by offset" ]]
+	[[ ${#lines[@]} -eq 2 && $stderr == *"sc-pub: line 3: its offset is 99, and 100 came before it; sort the input by offset"* ]]
 	run -65 --separate-stderr pub --stream-seq end "$url/s" <<<'[null,1]'
 	run -65 --separate-stderr pub --stream-seq end "$url/s" <<<'{}'
 	# the line's number, of a file that is given again
