@@ -12,7 +12,7 @@ teardown() { sc_teardown; }
 records() { seq -f '{"time":"2026-01-01T00:00:00Z","reason":"x","message":%.0f}' "$@"; }
 set_aside() { records "$@" >>t/refused.jsonl; }
 recover() { sc-capture -q --log "$1" "$1/refused.jsonl"; }
-upload() { sc-seal t --archive "$archive" "$@"; }
+upload() { sc-seal t --archive "$archive" --ship none "$@"; }
 
 # restores [FIRST LAST]: a trial restore has these messages, or none.
 restores() {
