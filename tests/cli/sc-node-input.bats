@@ -1,5 +1,5 @@
 # sc-node refuses a message without data, and its advice sends the piped input.
-# shellcheck disable=SC2154 # `run` sets output, and `ready` sets port
+# shellcheck disable=SC2154,SC2016 # `run` sets output, and `ready` sets port; bash -c expands its own
 
 load ../lib/common
 

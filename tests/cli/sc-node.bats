@@ -102,10 +102,10 @@ usage() { # WORDS ARGUMENT...
 
 @test "the endpoint is one segment of the path, below the root of the URL; the token is sent" {
 	fake
-	run -0 sc-node pub c s --endpoint 'a b%?é' --url "$SC_BROKER_URL/root/"
+	run -0 sc-node pub c s null --endpoint 'a b%?é' --url "$SC_BROKER_URL/root/"
 	echo tok1 >token
-	run -0 sc-node pub c s --endpoint x --token-file token
-	SC_TOKEN=tok2 run -0 sc-node pub c s --endpoint x
+	run -0 sc-node pub c s null --endpoint x --token-file token
+	SC_TOKEN=tok2 run -0 sc-node pub c s null --endpoint x
 	run -0 sc-node pub c s null
 	jq -se '[.[] | select(.event == "joined")] | .[0].path == "/root/a b%?é" and .[0].authorization == null and
 		.[1].path == "/x" and .[1].authorization == "Bearer tok1" and .[2].authorization == "Bearer tok2" and
@@ -209,7 +209,7 @@ usage() { # WORDS ARGUMENT...
 	broker
 	sc-node ctl subscribe w c
 	sc-node pub < <(printf '["c","s",%d]\n' 1 2 3)
-	run -1 --separate-stderr sc-node pub --endpoint w other s
+	run -1 --separate-stderr sc-node pub --endpoint w other s null
 	[[ $stderr == "sc-node: "*"error: message 01"*" of endpoint 'w' was delivered here and is lost; use a shared"* ]]
 	run -1 --separate-stderr sc-node ctl endpoint size w 5 --endpoint w
 	[[ $stderr == "sc-node: "*"error: message 01"*" of endpoint 'w' was delivered here and is lost; use a shared"* ]]
@@ -284,7 +284,7 @@ usage() { # WORDS ARGUMENT...
 	run -80 --separate-stderr sc-node pub c s 1 --timeout 200ms
 	[[ $stderr == "sc-node: cannot finish: it took longer than 200 ms" ]]
 	run -80 sc-node ctl stats --timeout 200ms
-	run -80 sc-node request c s --timeout 200ms
+	run -80 sc-node request c s null --timeout 200ms
 }
 
 @test "the broker closes or breaks the protocol: 76 for 1003, 1007, 1008, 1009, 1011; else 69" {

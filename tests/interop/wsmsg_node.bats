@@ -33,7 +33,7 @@ theirs() { # NAME CHANNEL
 }
 
 probed() {
-	sc-node pub "$2" probe --order reference && has "$1.out" ' probe null'
+	sc-node pub "$2" probe null --order reference && has "$1.out" ' probe null'
 }
 
 # Through the package's library: its command disconnects after 10 ms, and loses what the server has not read by then.
