@@ -79,7 +79,7 @@ serve_durable() {
 		prints <(seq 3) "$@" --cursor c --from earliest --count 3
 		for from in earliest 1 3; do
 			run -64 --separate-stderr "$@" --cursor c --from "$from"
-			[[ -z $output && $(<c) == 3 && $stderr == *"'c' holds 3"*--start*'omit --cursor' ]]
+			[[ -z $output && $(<c) == 3 && $stderr == *"'c': it holds 3"*--start*'omit --cursor' ]]
 		done
 		prints <(echo 4) "$@" --cursor c --start earliest --count 1
 		prints <(seq 5) "$@" --from earliest

@@ -138,8 +138,8 @@ count() { grep -cF -- "$2" "$1"; }
 
 @test "a refusal ends the program only when every node has refused" {
 	log rows 1
-	echo 'right' >right
-	echo 'all wrong' >wrong
+	echo 'right-0123456789abcdef' >right
+	echo 'wrong-0123456789abcdef' >wrong
 	node a rows --token-file wrong
 	node b rows --token-file right
 	run -0 --separate-stderr sub -T right --from 1 --until-end "$a" "$b"

@@ -36,7 +36,7 @@ teardown() { sc_teardown; }
 @test "04: failing scripts behave the same under sc-sub" {
 	{
 		sed '/^## /,$d' "$SC_ROOT/man/guide/04-scripts.md"
-		printf '%s\n' '```sh' 'sc-serve data/trades &' '#> ...' '#> ...listening' '```'
+		printf '%s\n' '```sh' 'sc-serve data/trades &' '#> ...listening' '```'
 		sed -n '/^## Alert/,/^## When the script/d; /^## Run the script/,/^## Run it on another/p' "$SC_ROOT/man/guide/04-scripts.md" |
 			sed 's|sc-log read data/trades|sc-sub ws://127.0.0.1:8765/trades --start earliest --until-end|; s/^#> sc-log: /#> sc-sub: .../'
 	} | install -D /dev/stdin man/guide/remote.md

@@ -138,7 +138,7 @@ usage() {
 	[[ $(od -An -c c | tr -d ' ') == 4 ]] # digits and nothing else
 	run -0 sc-sub "$url" --cursor c --count 2
 	[[ $output == $'[5,5]\n[6,6]' && $(<c) == 6 ]]
-	run -0 --separate-stderr sc-sub "$url" --cursor c --offset 2 --to 3 # going back does not move it
+	run -0 --separate-stderr sc-sub "$url" --cursor c --after 1 --to 3 # going back does not move it
 	[[ $output == $'[2,2]\n[3,3]' && $(<c) == 6 ]]
 	echo ' 8 ' >c
 	run -0 sc-sub "$url" --cursor c --until-end
@@ -159,7 +159,7 @@ usage() {
 
 @test "two on one cursor file: the second one is refused, 75" {
 	ten
-	start first sc-sub "$url" --cursor c
+	start first sc-sub "$url" --cursor c --start latest
 	wait_for subscribers 1
 	run -75 --separate-stderr sc-sub "$url" --cursor c
 	[[ $stderr == "sc-sub: cannot use cursor file 'c': another process is using it; if that is an earlier run of this job, try again when it has ended; another job needs a separate cursor file" ]]
