@@ -45,13 +45,13 @@ commands() {
 		for i in "${!operands[@]}"; do
 			case ${words[0]}:${operands[i]} in
 			sc-node:* | *URL | *ARCHIVE* | *:NAME | *:QUERY | *:PREFIX | *:OFFSET | *:GROUP | sc-streams:PATH) continue ;;
-			'sc-log:LOG|DIR') continue ;; # the check has its own statuses
 			esac
+			[[ ${words[*]} != 'sc-log check' ]] || continue # it has its own statuses
 			refuses_url "${words[@]}" "${operands[@]:0:i}" s3://bucket/t "${operands[@]:i+1}"
 			checked=$((checked + 1))
 		done
 	done < <(commands)
-	[[ $checked -ge 22 ]]
+	[[ $checked -ge 21 ]]
 }
 
 @test "the check of a URL is UNKNOWN, even if a directory is spelled like it" {
