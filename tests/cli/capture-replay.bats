@@ -213,7 +213,7 @@ warns_of_cursor() { [[ $("${with_clock[@]}" sc-log check --levels t) == WARNING*
 		wait_for warns_of_cursor
 		stop capture
 		warns_of_cursor
-		"${with_clock[@]}" sc-log check t
+		run -1 "${with_clock[@]}" sc-log check t
 	done
 	rm -r t
 	"${polling[@]}" -n 4
@@ -300,7 +300,7 @@ poll_gives() {
 	run -1 check_later --levels
 	[[ $output == *'remove or correct it; then start sc-capture again'* ]]
 	sc-log info t | grep 'refused one of'
-	sc-log check t
+	run -1 sc-log check t
 	capture "$@"
 	sc-log check --levels t
 	capture "$@"
