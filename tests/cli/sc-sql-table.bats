@@ -156,10 +156,10 @@ alter() {
 	[[ $output == *"${files[1]#t/} is damaged"* ]]
 	sc-log verify t --to 100
 	mkdir a
-	sc-seal t -A a
+	sc-seal t -A a --ship none
 	run -1 grep -r 'DuckDB Version' a
 	alter "a/${files[0]}"
-	sc-seal t -A a --check-archive
+	sc-seal t -A a --ship none --check-archive
 	rm "a/${files[0]}"
 	sc-log verify t
 	returns 1 300 3 a/t
