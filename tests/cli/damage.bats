@@ -330,7 +330,7 @@ keeps_good_copy() {
 			file=$(segment "$copy" 1)
 		done
 	done
-	run -74 with_bad_sector "$(segment t 1)" 40 sc-log read t
+	run -74 with_bad_sector "$(segment t 1)" 40 sc-log read t --archive none
 }
 
 @test "a log that has lost its only file continues its archive" {
