@@ -170,7 +170,7 @@ static bool hold_back(enum sc_level level, const char *text)
 static void say_text(enum sc_level level, const char *fields, const char *text)
 {
 	if (level == SC_LOSS)
-		level = sc_says(SC_WARNING) ? SC_WARNING : SC_ERROR;
+		level = SC_WARNING;
 	pthread_mutex_lock(&say.lock);
 	if (level != SC_WARNING || !hold_back(level, text))
 		write_line(level, fields, text);

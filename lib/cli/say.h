@@ -21,7 +21,7 @@
 
 #include "base/err.h"
 
-/* SC_LOSS reports rows that may be lost: a warning, or an error where -q hides warnings. */
+/* SC_LOSS is a warning that -q does not hide. SC_ERROR is only for a program that will fail. */
 enum sc_level { SC_LOSS = -1, SC_ERROR, SC_WARNING, SC_NOTICE, SC_INFO, SC_DEBUG };
 void sc_say(enum sc_level level, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* FIELDS: a member list (base/jsonw.h), printed only with --json; may be NULL. */
