@@ -15,7 +15,7 @@ teardown() { sc_teardown; }
 # refused COMMAND...: sets advice to the command with which the refusal ends.
 refused() {
 	run -78 --separate-stderr "${unknown[@]}" "$@" </dev/null
-	[[ $stderr == *'(type 0x6a656a63) is not known to be local'* ]]
+	[[ $stderr == *'of type 0x6a656a63, is not known to be local'* ]]
 	advice=${stderr##*: }
 	[[ $advice == sc-*--force-network-fs* ]]
 }

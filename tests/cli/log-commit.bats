@@ -10,8 +10,8 @@ teardown() { sc_teardown; }
 	sc-log info t
 	seq 50 >in
 	ASAN_OPTIONS=detect_leaks=0 strace -f -o trace -P t/journal/*.journal -e trace=%%stat sc-log append -q --batch-rows 1 t <in
-	(($(grep -c 'STATX_NLINK, ' trace) >= 49))
-	(($(grep -vc 'STATX_NLINK, ' trace) < 10))
+	(($(grep -c 'STATX_NLINK|STATX_INO, ' trace) >= 49))
+	(($(grep -vc 'STATX_NLINK|STATX_INO, ' trace) < 10))
 }
 
 @test "appending works where statx is refused" {
