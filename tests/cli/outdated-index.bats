@@ -1,6 +1,6 @@
 # The index is older than the journals, although the machine has not restarted: a disk was replugged, or a copy was
 # refreshed without its index. A reader that may rebuild the index must give every row.
-# shellcheck disable=SC2154 # serve sets url
+# shellcheck disable=SC2154,SC2016,SC2030,SC2031 # serve sets url, inner shells expand, and helpers use run
 
 load ../lib/common
 load ../lib/mounts
