@@ -123,6 +123,8 @@ static int attempt(struct sc_ds *ds, struct sc_ds_call *calls, struct sc_ds_chor
 		rc = ds->subs->hear(&work, err);
 	if (rc == 0)
 		rc = sc_ds_work_flush(&work, err);
+	if (rc == 0) /* readers would see a commit that fails only the second check */
+		rc = sc_ds_store_confirm_place(ds, err);
 	if (rc == 0)
 		rc = sc_kv_commit(&work.txn, err);
 	if (rc == 0)

@@ -19,6 +19,8 @@ refuses_appends() {
 	run -22 request POST -d 2,
 	[[ $output == *503* ]]
 	run -22 request POST -d 3,
+	# A reader must not get a refused message, whose offset the next server gives to another.
+	[[ $(request GET) == 1, ]]
 	run -22 curl -sS --fail-with-body "http://127.0.0.1:$port/health"
 	[[ $output == *store* ]]
 	has server.err 'it was deleted, moved or replaced'

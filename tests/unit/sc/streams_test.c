@@ -62,6 +62,27 @@ TEST(a_closed_stream_is_read_to_its_end)
 	end();
 }
 
+TEST(a_store_that_was_replaced_accepts_no_append)
+{
+	struct sc_streams *other = NULL;
+
+	begin("moved", NULL);
+	CHECK(rename("moved", "renamed") == 0);
+	RETURNS(append("kept"), 0);
+	RETURNS(sc_streams_open("moved", &other, &error), 0);
+	sc_streams_close(other);
+	RETURNS(append("refused"), SC_ERROR_IO);
+	end();
+	RETURNS(sc_streams_open("renamed", &store, &error), 0);
+	RETURNS(sc_streams_reader_open(store, "/s", SC_STREAMS_START, &reader, &error), 0);
+	RETURNS(sc_streams_reader_next(reader, 0, &chunk, &error), 1);
+	CHECK_STR(chunk->data, "kept");
+	RETURNS(append("after reopening"), 0);
+	remove_tree("renamed");
+	RETURNS(append("deleted"), SC_ERROR_IO);
+	end();
+}
+
 TEST(producers_and_offsets_outlive_the_handle)
 {
 	begin("producers", NULL);
