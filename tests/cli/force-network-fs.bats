@@ -81,6 +81,17 @@ archive_log() {
 	accepts_row new/t
 }
 
+@test "a restore of all logs needs the option only once" {
+	archive_log
+	add u 1 2
+	sc-seal -q u --archive ar --ship
+	run -78 "${unknown[@]}" sc-log restore new --all --archive ar
+	[[ $output == *'2 of 2 not restored'*'add --force-network-fs' ]]
+	"${unknown[@]}" sc-log restore -q new --all --archive ar --force-network-fs
+	accepts_row new/t
+	accepts_row new/u
+}
+
 @test "a trial restore still leaves the archive to its owner" {
 	archive_log
 	refused sc-log restore trial --archive ar/t --copy
