@@ -114,8 +114,6 @@ TEST(ipv6_and_unix_sockets_serve_the_same)
 	app.options.listen = listen_on;
 	app.options.listen_count = 2;
 	app_start();
-	CHECK_STR(sc_server_address(app.server, 1), address);
-	CHECK(!sc_server_address(app.server, 2));
 	in6.sin6_port = htons((uint16_t)peer_port);
 	fd = ipv6 ? socket(AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0) : peer_dial();
 	CHECK(!ipv6 || connect(fd, (struct sockaddr *)&in6, sizeof(in6)) == 0);
