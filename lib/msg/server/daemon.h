@@ -24,7 +24,7 @@ struct sc_daemon_options {
 	const char *admin_token_file; /* NULL: none */
 	const char *token;            /* one more, from the environment, or NULL */
 	const char *state;            /* the file, NULL: nothing is kept */
-	bool state_asked;             /* by a person: that it cannot be written is an error, else a warning */
+	bool state_asked;             /* a person chose the file, or chose to have none */
 	int64_t stats_ms;             /* how often `stats` is told; 0 = never */
 	int64_t notice_ms;            /* at the end: from the notice to the close */
 	void (*stats)(const char *line, size_t len); /* a JSON object and a newline */
