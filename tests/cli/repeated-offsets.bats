@@ -60,6 +60,14 @@ stored() { sc-log read "$1" --payload | paste -sd ' '; }
 	[[ $(stored t) == '1 2 3 1 2 3' ]]
 }
 
+@test "with --unnest, a row's second array asks for one array and a new log" {
+	echo '{"data":[[1,2],[3]]}' | sc-log append -q --create m
+	run -65 sc-log append -q --create --source m --unnest part < <(sc-log read m --filter '.data[]')
+	[[ $output == *'one line for each row'*'new log'* && $output != *--unnest* ]]
+	sc-log read m --filter '[.data[][]]' | sc-log append -q --create --source m --unnest items
+	[[ $(stored items) == '1 2 3' ]]
+}
+
 @test "--skip-bad keeps each further line of a row" {
 	run -1 sc-log append -q --create --source m --skip-bad bad t < <(printf '%s\n' '[1,1]' '[1,2]' '[1,2]' '[2,3]')
 	[[ $(stored t) == '1 3' && $(<bad) == $'[1,2]\n[1,2]' ]]

@@ -35,9 +35,10 @@ int sc_repeats_check(struct sc_repeats *r, uint64_t position, uint64_t offset, s
 			   " came before with another message, and only that first line is stored",
 			   offset);
 		return sc_err_next(
-			err, "print one line for each row, as with --filter '[.data[]]'; to "
-			     "store each element as a row, begin a new log with sc-log append "
-			     "--unnest");
+			err, "print one line for each row, as with --filter '[.data[]]'; %s",
+			r->unnests ? "then begin a new log, since this one has a part of that row"
+				   : "to store each element as a row, begin a new log with sc-log "
+				     "append --unnest");
 	}
 	if (r->refuse || is_in_gap(r, offset)) {
 		sc_err_set(err, SC_E_DATA, tried,

@@ -16,7 +16,8 @@
 #define SC_REPEATS_MAX 1024
 
 struct sc_repeats {
-	bool refuse; /* also a line that may be a repeat */
+	bool refuse;  /* also a line that may be a repeat */
+	bool unnests; /* each message is an array of rows */
 	struct {
 		uint64_t offset, hash;
 	} lines[SC_REPEATS_MAX]; /* by the remainder of the offset */
