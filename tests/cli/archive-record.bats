@@ -267,7 +267,7 @@ archive_stays_readable() {
 	mkdir copies
 	sc-seal watched --archive copies --ship
 	start watcher sc-seal -v --watch --interval 10ms --age 100ms watched
-	wait_for grep -q 'add --archive and --ship' watcher.err
+	wait_for grep -q 'add --archive, unless' watcher.err
 	echo 2 | sc-log append -q watched
 	wait_for grep -q 'sealed .*-2 ' watcher.err
 	stop watcher

@@ -24,8 +24,8 @@ send() { # METHOD NAME TYPE [OPTION...]: the body is standard input
 	done
 	run -22 curl -fsS "$streams/new"
 	send PUT a text/plain </dev/null
-	run -0 send POST a text/plain -H 'Content-Encoding: identity' -H 'content-encoding: gzip' <body
-	[[ $output == *' 415' ]]
+	run -0 send POST a text/plain -H 'Content-Encoding: identity' -H 'content-encoding: gzip' -i <body
+	[[ $output == 'HTTP/1.1 415 Unsupported Media Type'* ]]
 	printf hello | send POST a text/plain -H 'Content-Encoding: Identity'
 	[[ $(curl -fsS "$streams/a" -H 'Content-Encoding: gzip') == hello ]]
 	send PUT b application/gzip <body

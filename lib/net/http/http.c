@@ -196,6 +196,7 @@ const char *sc_http_reason(int status)
 		{ 410, "Gone" },
 		{ 413, "Content Too Large" },
 		{ 414, "URI Too Long" },
+		{ 415, "Unsupported Media Type" },
 		{ 416, "Range Not Satisfiable" },
 		{ 426, "Upgrade Required" },
 		{ 429, "Too Many Requests" },
