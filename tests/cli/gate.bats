@@ -219,7 +219,7 @@ expires_piece() {
 	sc-seal t --archive A --ship
 	seq 13 17 | sc-log append -q t
 	sc-log trim t --before 16 --drop-unarchived
-	sc-seal t --force --archive A --keep-archive 1K "$@"
+	sc-seal t --force --archive A --keep-archive 1B "$@"
 	has_only A/t 16 17
 	sc-log check t
 	sc-seal t --archive A

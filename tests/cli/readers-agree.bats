@@ -319,8 +319,8 @@ displace() { sc-log restore -q other/t --archive archive >/dev/null 2>&1; }
 	[[ $output == "$(between 1 7)" && $stderr == *'offset 7 to 9'*'--from 10'* ]]
 	sc-sub "$url/t" --from 10 --until-end --catch-up >got
 	same got <(between 10 13)
-	run -0 --separate-stderr sc-sub "$url/t" --last 6 --until-end --catch-up
-	[[ $output == "$(between 10 13)" ]]
+	run -79 --separate-stderr sc-sub "$url/t" --last 6 --until-end --catch-up --catch-up-rounds 1
+	[[ $stderr == *'offset 7 to 9'*'--from 10'* ]]
 }
 
 @test "a restored log that was trimmed into its gap is read with --max-replay, and from a time in the gap" {
