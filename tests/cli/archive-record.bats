@@ -182,7 +182,7 @@ expire_rows_and_put_back_store() {
 	rm "${files[0]}"
 	run -1 sc-log reindex t
 	sc-seal t --archive B
-	sc-log read t --payload | cmp - <(seq 11 30)
+	sc-log read --archive none t --payload | cmp - <(seq 11 30)
 }
 
 @test "a replica counts its rows as unarchived after another one has started a new archive" {
@@ -267,7 +267,7 @@ archive_stays_readable() {
 	mkdir copies
 	sc-seal watched --archive copies --ship
 	start watcher sc-seal -v --watch --interval 10ms --age 100ms watched
-	wait_for grep -q 'add --archive and --ship' watcher.err
+	wait_for grep -q 'add --archive, unless' watcher.err
 	echo 2 | sc-log append -q watched
 	wait_for grep -q 'sealed .*-2 ' watcher.err
 	stop watcher

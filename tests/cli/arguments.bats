@@ -45,13 +45,13 @@ commands() {
 		for i in "${!operands[@]}"; do
 			case ${words[0]}:${operands[i]} in
 			sc-node:* | *URL | *ARCHIVE* | *:NAME | *:QUERY | *:PREFIX | *:OFFSET | *:GROUP | sc-streams:PATH) continue ;;
-			'sc-log:LOG|DIR') continue ;; # the check has its own statuses
 			esac
+			[[ ${words[*]} != 'sc-log check' ]] || continue # it has its own statuses
 			refuses_url "${words[@]}" "${operands[@]:0:i}" s3://bucket/t "${operands[@]:i+1}"
 			checked=$((checked + 1))
 		done
 	done < <(commands)
-	[[ $checked -ge 22 ]]
+	[[ $checked -ge 21 ]]
 }
 
 @test "the check of a URL is UNKNOWN, even if a directory is spelled like it" {
@@ -67,7 +67,7 @@ commands() {
 	sc-log append -q --create t <<<1
 	mkdir remote
 	refuses_url sc-log backup t "file://$PWD/remote"
-	has err 'sc-seal LOG --archive URL --ship'
+	has err 'sc-seal LOG --archive URL'
 	sc-seal t --archive "file://$PWD/remote" --ship
 	[[ $(sc-catchup remote/t) == '[1,1]' ]]
 }
@@ -143,16 +143,11 @@ commands() {
 	[[ $output == 7 ]]
 }
 
-@test "a repeated option uses its last value and is reported" {
+@test "a repeated number uses its last value, which -v reports" {
 	sc-log create t
 	seq 3 | sc-log append -q t
-	sc-log read t --where '. == 1' --where '. == 2' >out 2>err
-	[[ $(<out) == '[2,2]' && $(wc -l <err) -eq 1 ]]
-	has err 'warning: the command line repeats --where: only the last value is used'
-	echo '--where false --where true' >options
-	sc-log read t --options-file options 2>err
-	has err 'the options file repeats --where'
-	sc-log read t -v --count 1 --count 2 2>err
+	sc-log read t -v --count 1 --count 2 >out 2>err
+	[[ $(wc -l <out) -eq 2 ]]
 	has err 'repeats --count'
 }
 

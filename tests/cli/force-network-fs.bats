@@ -15,7 +15,7 @@ teardown() { sc_teardown; }
 # refused COMMAND...: sets advice to the command with which the refusal ends.
 refused() {
 	run -78 --separate-stderr "${unknown[@]}" "$@" </dev/null
-	[[ $stderr == *'(type 0x6a656a63) is not known to be local'* ]]
+	[[ $stderr == *'of type 0x6a656a63, is not known to be local'* ]]
 	advice=${stderr##*: }
 	[[ $advice == sc-*--force-network-fs* ]]
 }
@@ -79,6 +79,17 @@ archive_log() {
 	follow_advice
 	prints <(rows 1 3) sc-log read new/t
 	accepts_row new/t
+}
+
+@test "a restore of all logs needs the option only once" {
+	archive_log
+	add u 1 2
+	sc-seal -q u --archive ar --ship
+	run -78 "${unknown[@]}" sc-log restore new --all --archive ar
+	[[ $output == *'2 of 2 not restored'*'add --force-network-fs' ]]
+	"${unknown[@]}" sc-log restore -q new --all --archive ar --force-network-fs
+	accepts_row new/t
+	accepts_row new/u
 }
 
 @test "a trial restore still leaves the archive to its owner" {

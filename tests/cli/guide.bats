@@ -36,7 +36,7 @@ teardown() { sc_teardown; }
 @test "04: failing scripts behave the same under sc-sub" {
 	{
 		sed '/^## /,$d' "$SC_ROOT/man/guide/04-scripts.md"
-		printf '%s\n' '```sh' 'sc-serve data/trades &' '#> ...' '#> ...listening' '```'
+		printf '%s\n' '```sh' 'sc-serve data/trades &' '#> ...listening' '```'
 		sed -n '/^## Alert/,/^## When the script/d; /^## Run the script/,/^## Run it on another/p' "$SC_ROOT/man/guide/04-scripts.md" |
 			sed 's|sc-log read data/trades|sc-sub ws://127.0.0.1:8765/trades --start earliest --until-end|; s/^#> sc-log: /#> sc-sub: .../'
 	} | install -D /dev/stdin man/guide/remote.md
@@ -121,7 +121,7 @@ heartbeats() { grep -c 'GET /trades .* 200' monitor.err; }
 @test "08: its command frees a full disk, and loses no row" {
 	mkdir data backup
 	unshare --map-root-user --mount mount -t tmpfs none data || skip "cannot mount a tmpfs"
-	guide print 08-check.md 'Free a full disk' | sed s/100M/1M/ >free
+	guide print 08-check.md 'Free a full disk' | sed s/100M/1MiB/ >free
 	unshare --map-root-user --mount sh -e <<-'END'
 		mount -t tmpfs -o size=20m none data
 		seq -f '{"n":"%01000.0f"}' 30000 | sc-log append -q --create data/trades || test $? = 74

@@ -233,8 +233,8 @@ poll() { # RESPONSE
 @test "a probe of a server, and a plain tail of an archived log" {
 	overnight --archive A
 	serve server t
-	healthy '' sc-sub -q "$url/t" --until-end
-	healthy '[3,10]' sc-log tail t
+	healthy '' sc-sub -q "$url/t" --start latest --until-end
+	healthy '[3,10]' sc-log tail -q t
 }
 
 within_limits() { healthy '' sc-log check -q --levels t --max-age 1m --max-missed 10m; }

@@ -35,15 +35,15 @@ at() { [[ $(cat c) == "$1" ]]; }
 	run -64 sc-catchup t -c c --verify
 }
 
-@test "--start applies only without a cursor, and --from overrides one" {
+@test "--start applies only without a cursor, and --from cannot go back before one" {
 	run -0 job --start latest
 	[[ -z $output && $(<c) == 8 ]]
 	add 9 9
 	[[ $(job --start latest) == 9 ]]
 	rm c
 	[[ $(job --start 7 -n 1) == 7 && $(job --start 7 -n 1) == 8 ]]
-	run -0 job --from 2 -n 1
-	[[ $output == *'overrides cursor'*2 && $(<c) == 8 ]]
+	run -64 job --from 2 -n 1
+	[[ $output == *'would repeat'* && $(<c) == 8 ]]
 	run -0 job --last 5
 	[[ $output == *'cursor overrides --last'*$'\n9' ]]
 	run -64 job --start 1 --last 1
@@ -87,7 +87,7 @@ at() { [[ $(cat c) == "$1" ]]; }
 	sc-seal -q t --force --archive ar
 	add 9 10
 	sc-seal -q t --force --archive ar --keep-rows 1
-	run -79 job
+	run -79 job --archive none
 	[[ $output == *"offsets 3 to 8 from an archive, or skip them by writing 8 to cursor file 'c'" && $(<c) == 2 ]]
 	[[ $(job --archive ar -n 1) == 3 && $(sc-catchup t -c c -p -n 1) == 4 ]]
 	echo 8 >c
@@ -124,6 +124,6 @@ at() { [[ $(cat c) == "$1" ]]; }
 	run -74 bash -c 'ulimit -f 500; sc-log read short --payload --cursor file >out'
 	[[ $(<file) -eq 256000 ]]
 	lines out 256000
-	sc-log read short --payload --cursor pipe | dd bs=600001 count=1 iflag=fullblock of=/dev/null
+	sc-log read short --payload --cursor pipe | dd bs=600002 count=1 iflag=fullblock of=/dev/null
 	[[ $(<pipe) -eq 300000 ]]
 }

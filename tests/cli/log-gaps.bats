@@ -25,9 +25,9 @@ pairs() {
 	done
 }
 
-@test "append --quiet warns of gaps, reordered offsets and an unterminated number" {
-	run -0 sc-log append --quiet --source up t < <(pairs 1 5 3)
-	[[ $output == *"warning: offset gap: no rows from 2 to 4"*"does not increase"* ]]
+@test "append --quiet warns of gaps and an unterminated number" {
+	run -0 sc-log append --quiet --source up t < <(pairs 1 5)
+	[[ $output == *"warning: offset gap: no rows from 2 to 4"* ]]
 	run -0 sc-log append --quiet t < <(printf '12345\n123')
 	[[ $output == *"warning: line 2: the input ends in a number"* ]]
 	run -0 sc-log append --quiet t < <(printf '"%01100000d"\n' 0)
@@ -93,11 +93,11 @@ pairs() {
 	sc-log read t
 }
 
-@test "read --since warns when removed rows may match" {
+@test "read --since is refused when removed rows match" {
 	seq 5 | sc-log append -q t
 	sc-log trim t --before 3
-	run -0 sc-log read t --since 2001-01-01
-	[[ $output == *"rows before offset 3 were removed"* ]]
+	run -79 sc-log read t --since 2001-01-01
+	[[ $output == *"reaches back into removed rows"* ]]
 }
 
 @test "--quiet hides a gap from no reader" {

@@ -71,7 +71,7 @@ delete() {
 }
 
 # The readers print the rows from offset $1 on, which may be "earliest".
-log_read() { sc-log read t --from "$1"; }
+log_read() { sc-log read --archive none t --from "$1"; }
 sub() { sc-sub "$plain/t" --from "$1" --until-end --retry 0; }
 streams() {
 	local offset=-1
@@ -134,7 +134,7 @@ check_replica() {
 	mkdir bucket
 	sc-log attach -q --store "$store" t
 	sc-log replicate --once --store "$store" new/t 2>err
-	same <(between "$first" 1e18) <(sc-log read new/t 2>/dev/null)
+	same <(between "$first" 1e18) <(sc-log read --archive none new/t 2>/dev/null)
 	[[ $(grep -o 'without the [0-9]*' err || echo 'without the 0') == "without the $lacking" ]]
 }
 
@@ -319,8 +319,8 @@ displace() { sc-log restore -q other/t --archive archive >/dev/null 2>&1; }
 	[[ $output == "$(between 1 7)" && $stderr == *'offset 7 to 9'*'--from 10'* ]]
 	sc-sub "$url/t" --from 10 --until-end --catch-up >got
 	same got <(between 10 13)
-	run -0 --separate-stderr sc-sub "$url/t" --last 6 --until-end --catch-up
-	[[ $stderr == *'rows before offset 10 were removed and may match'* ]]
+	run -79 --separate-stderr sc-sub "$url/t" --last 6 --until-end --catch-up --catch-up-rounds 1
+	[[ $stderr == *'offset 7 to 9'*'--from 10'* ]]
 }
 
 @test "a restored log that was trimmed into its gap is read with --max-replay, and from a time in the gap" {

@@ -12,7 +12,7 @@ from appender import Appender
 from aside import capture_unmapped, delete_repeats
 from operations import archive_option, batch, create, feed_and_seal, operation, store_option
 from shell import Command, Result, read_until
-from state import Log, World, row_id
+from state import Log, Row, World, row_id, timeline
 
 
 @operation(10, always=True, beside="watcher routine")
@@ -35,7 +35,7 @@ def import_rows(world: World, log: Log, append: Command) -> Result:
     result = world.shell.run(dated(world.shell.now))
     if is_too_old(result):
         result = world.shell.run(append)
-        last = world.shell.query(f"sc-log tail {log.path} --lines 1 --times").lines
+        last = world.shell.query(f"sc-log tail {log.path} --archive none --lines 1 --times").lines
         if result.status == 0 and last and json.loads(last[0])[1] <= (world.shell.now + 60) * 10**6:
             world.fault("no-cause", f"{append} --mirror refused rows that are in order")
     elif result.status == 0 and world.shell.run(dated(world.shell.now - 61)).status == 0:
@@ -114,17 +114,24 @@ def capture_and_recover(world: World, log: Log) -> None:
     run(world, f"sc-log append {log.path}{store_option(world, log)}", world.messages(3), insist=True, via=through_side_file)
 
 
+def source_rows(log: Log) -> list[Row]:
+    return [row for row in timeline(log.store.tip if log.store else log.tip) if row.source]
+
+
 def next_source(log: Log) -> int:
-    tip = log.store.tip if log.store else log.tip
-    while tip and not tip.source:
-        tip = tip.parent
-    return tip.source + 1 if tip else 1
+    rows = source_rows(log)
+    return rows[-1].source + 1 if rows else 1
 
 
 @operation(2)
 def append_from_source(world: World, log: Log) -> None:
-    """The input starts with lines that may be stored already."""
-    lines = world.messages(3, first_source=max(1, next_source(log) - world.pick([0, 1, 2])))
+    """The input starts with lines that are stored already. Other messages for their offsets would be refused."""
+    rows = source_rows(log)
+    repeats = rows[max(0, len(rows) - world.pick([0, 1, 2])) :]
+    if any(row in log.damaged or row.abandoned or row.source_forgotten for row in repeats):
+        repeats = []  # the log may have forgotten them, and would rightly store them again
+    lines = [f'[{row.source},{{"id":"{row_id(row.line)}"}}]' for row in repeats]
+    lines += world.messages(3 - len(lines), first_source=next_source(log))
     run(world, f"sc-log append {log.path} --source feed{store_option(world, log)}", lines, insist=True)
 
 
@@ -140,7 +147,8 @@ def append_twice_at_once(world: World, log: Log) -> None:
 
 
 def sealing(world: World, log: Log) -> str:
-    return f"sc-seal {log.path}" + " --force" * world.chance(0.8) + " --compact" * world.chance(0.1)
+    options = " --force" * world.chance(0.8) + " --compact" * world.chance(0.1) + " --ship none" * world.chance(0.5)
+    return f"sc-seal {log.path}{options}"
 
 
 @operation(7, always=True, beside="leader backup routine")
@@ -156,7 +164,7 @@ def run_normally(world: World, log: Log) -> None:
 @operation(3, about="damage", beside="leader routine")
 def ship(world: World, log: Log) -> None:
     if log.archiving.place:
-        run(world, f"sc-seal {log.path} --ship{archive_option(log)}")
+        run(world, f"sc-seal {log.path}{archive_option(log)}")
 
 
 @operation(5, always=True, beside="leader backup routine")
