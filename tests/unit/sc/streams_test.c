@@ -62,6 +62,7 @@ TEST(a_closed_stream_is_read_to_its_end)
 	end();
 }
 
+#ifndef sc_streams_open /* bucket_test.c runs the other cases on a bucket */
 TEST(a_store_that_was_replaced_accepts_no_append)
 {
 	struct sc_streams *other = NULL;
@@ -82,6 +83,7 @@ TEST(a_store_that_was_replaced_accepts_no_append)
 	RETURNS(append("deleted"), SC_ERROR_IO);
 	end();
 }
+#endif
 
 TEST(producers_and_offsets_outlive_the_handle)
 {

@@ -65,6 +65,14 @@ static void on_batch(void *arg)
 	((struct life *)arg)->batches++;
 }
 
+static int on_outages(void *arg, const struct sc_feed_info *archive, struct sc_err *ret_err)
+{
+	(void)arg;
+	(void)archive;
+	(void)ret_err;
+	return 0;
+}
+
 static void on_done(void *arg, const struct sc_err *e)
 {
 	struct life *l = arg;
@@ -97,6 +105,7 @@ static void live(struct life *l, const char *archive, const char *target, uint64
 	static const struct sc_store_settings store = { .stall_ms = 3600000 };
 	const struct sc_catchup_options o = { .store = &store,
 					      .archive = archive,
+					      .outages = on_outages,
 					      .row = on_row,
 					      .batch = on_batch,
 					      .done = on_done,
