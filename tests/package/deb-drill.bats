@@ -42,7 +42,7 @@ delete_both_copies() {
 	local logs=(stopped down heartbeats login full lost gone script option) name attempts
 
 	beside second-feed python3 "$SC_ROOT/examples/feed.py" 9002
-	add_log down '--url ws://127.0.0.1:9002/' "--send '{\"event\":\"bts:subscribe\"}'"
+	feed_url=ws://127.0.0.1:9002/ add_log down "--send '{\"event\":\"bts:subscribe\"}'"
 	add_log heartbeats "--map 'select(.s)'"
 	add_log login "--send '{\"op\":\"login\"}'" "$(grep -o -- "--exit-on '[^\`]*" "$SC_ROOT/man/guide/01-record.md")"
 	inside mount --mkdir -t tmpfs -o size=32m,mode=755,uid=sc,gid=sc tmpfs /var/lib/sc/full
@@ -206,7 +206,7 @@ records_again() {
 	add_log ban
 	add_log cycle
 	fail cycle set_feed cycle cycle
-	add_log resume "--url 'ws://127.0.0.1:9110/resume?after={cursor}'" "--map 'select(.n)' --resume .n --resume-start 0"
+	feed_url='ws://127.0.0.1:9110/resume?after={cursor}' add_log resume "--map 'select(.n)' --resume .n --resume-start 0"
 	for name in "${logs[@]}"; do
 		sed "s/trades/$name/" root/etc/sc/check-trades >"root/etc/sc/check-$name"
 		inside systemctl enable --now --quiet "sc-check@$name.timer"

@@ -52,11 +52,11 @@ sc-capture "$FEED" --send '{"event":"bts:subscribe"}' --count 1 \
 	--map '[(1e9 | strflocaltime("%H:%M")), hypot(3; 4)]' | grep -F '["07:31",5]'
 unset TZ
 
-sc-log append --quiet --create copies <rows
+sc-log append --quiet --create --pairs copies <rows
 sc-seal copies --archive s3://bucket/logs --force
 has_rows s3://bucket/logs/copies "$count"
 
 sc-log create --store s3://bucket/store replicated
-sc-log append --quiet --store s3://bucket/store replicated <rows
+sc-log append --quiet --pairs --store s3://bucket/store replicated <rows
 sc-log read replicated >replicated.rows
 [ "$(wc -l <replicated.rows)" -eq "$count" ]

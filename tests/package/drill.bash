@@ -3,9 +3,9 @@
 INTERVAL_S=10
 declare -gA failed_at=()
 
-# add_log NAME [OPTION]...: a capture of drill_peers.py's feed, with these further options.
+# add_log NAME [OPTION]...: a capture of drill_peers.py's feed, or of feed_url, with these further options.
 add_log() {
-	printf '%s\n' "--url ws://127.0.0.1:9110/$1" "${@:2}" >"root/etc/sc/$1.options"
+	printf '%s\n' "--url '${feed_url:-ws://127.0.0.1:9110/$1}'" "${@:2}" >"root/etc/sc/$1.options"
 	sed "s/trades/$1/" root/etc/sc/capture-trades >"root/etc/sc/capture-$1"
 	inside systemctl enable --now --quiet "sc-capture@$1"
 	wait_for is_after "/var/lib/sc/$1" 2
