@@ -166,6 +166,8 @@ delete_both_copies() {
 	add_script revoked 'cat >/dev/null' --token-file /etc/sc/first.token
 	is_requested hang-ok revoked-ok
 
+	# A running server would close the connection, after which the check takes the subscriber for killed, which is critical.
+	inside systemctl stop sc-serve.socket sc-serve
 	follow 'Manage tokens and certificates' 3
 	fail revoked restart_server
 	fail hang install -m 644 /dev/stdin root/etc/sc/hang.sh <<<'sleep infinity'
