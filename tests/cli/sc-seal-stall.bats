@@ -23,9 +23,9 @@ note() { echo "# $1: $(((${EPOCHREALTIME/./} - begun) / 1000)) ms" >&3; }
 	all() { [[ $(compgen -G "$1" | wc -l) -eq $2 ]]; }
 	s3_mock
 	new_logs 0
-	sc-seal data/0 -A s3://bucket
+	sc-seal data/0 -A s3://bucket --ship none
 	new_logs {1..199}
-	sc-seal data/[1-9]* -A ar
+	sc-seal data/[1-9]* -A ar --ship none
 	bad_link
 	begun=${EPOCHREALTIME/./}
 	SC_SEAL_OPTIONS='--interval 1h --force' serve server --dir data --maintain --ship

@@ -49,7 +49,7 @@ holds() { # LOG
 
 	run -0 --separate-stderr sc-seal "$1" --force --target 4K --archive "$shelf"
 	[[ -z $stderr ]]
-	sc-log read "$1" >rows
+	sc-log read --archive none "$1" >rows
 	sc-catchup "$shelf/t" >got
 	meet rows got
 	if [[ $AWS_ENDPOINT_URL == *:$weed ]]; then # by list.json
@@ -58,7 +58,7 @@ holds() { # LOG
 	fi
 	((n % 4 == 1)) || return 0
 	sc-log restore "third-$n/t" --archive "$shelf" --quiet
-	sc-log read "third-$n/t" >third
+	sc-log read --archive none "third-$n/t" >third
 	meet rows third
 	rm -rf "third-$n"
 }
@@ -104,7 +104,7 @@ restores() {
 restored() {
 	[[ $2 -eq 0 ]]
 	run -77 --separate-stderr sc-seal t --force --archive "$shelf"
-	[[ $(sc-log read other/t | grep -c '^\[400,') -eq 1 ]] # what was shipped before
+	[[ $(sc-log read --archive none other/t | grep -c '^\[400,') -eq 1 ]] # what was shipped before
 	holds other/t
 }
 

@@ -64,7 +64,7 @@ unpack() {
 		[[ -s $file ]] || continue
 		name=${file##*/}
 		rows() { sc-sql -v "$1/$name" --infer 'FROM log ORDER BY litelink_offset' 2>err; }
-		sc-log append -q --create "logs/$name" <"$file"
+		sc-log append -q --create --bare "logs/$name" <"$file"
 		rows logs >journals
 		python3 -B "$SC_TESTS/cli/inferred.py" "$file" <journals
 		sc-seal -q "logs/$name" --force

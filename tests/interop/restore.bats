@@ -55,7 +55,7 @@ check_restored() {
 	hash=$(sc-log verify t | cut -d ' ' -f 1)
 	[[ $hash == $(sc-log verify lost/t --to "$last" | cut -d ' ' -f 1) ]]
 	[[ $hash == $(sc-catchup "$shelf/t" --verify | cut -d ' ' -f 1) ]]
-	cmp <(sc-log read t) <(sc-log read lost/t --to "$last")
+	cmp <(sc-log read --archive none t) <(sc-log read lost/t --to "$last")
 	run -77 --separate-stderr sc-seal lost/t --archive "$shelf" --force
 	[[ $stderr == *'was taken over by'* ]]
 	echo '{"n":0}' | sc-log append --quiet t
@@ -90,7 +90,7 @@ check_restored() {
 
 	sc-log create t --journal-size 8K
 	seq 1 2000 | sed 's/.*/{"n":&}/' | append_whole --quiet --batch-rows 50 t
-	sc-seal t --target 8K --archive "$shelf"
+	sc-seal t --target 8K --archive "$shelf" --ship none
 	seq 2001 2500 | sed 's/.*/{"n":&}/' | append_whole --quiet --batch-rows 50 t
 	sc-seal t --age none --archive "$shelf" --ship
 	mv t lost
@@ -110,7 +110,7 @@ check_restored() {
 	await restore
 	[[ $ended -eq 0 && $n -gt 10 ]]
 	at "$weed"
-	cmp <(sc-log read t) <(sc-log read lost)
+	cmp <(sc-log read --archive none t) <(sc-log read lost)
 	run -0 --separate-stderr sc-seal t --archive "$shelf" --ship
 	[[ -z $stderr ]]
 }

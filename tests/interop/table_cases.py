@@ -138,7 +138,7 @@ class Log:
 
     def rows(self, location: str) -> list[Json]:
         rows = []
-        for line in run(*(["sc-log", "read"] if location == LOG else ["sc-catchup"]), "--times", location):
+        for line in run(*(["sc-log", "read", "--archive", "none"] if location == LOG else ["sc-catchup"]), "--times", location):
             offset, time, values = json.loads(line)
             if offset <= self.untyped:
                 values = {"msg": line[:-1].split(",", 2)[2]}

@@ -164,7 +164,8 @@ class Traffic:
         for path in [*(node.path for node in self.log.nodes), self.log.directory / "fresh/t"]:
             self.log.run("sc-log", "replicate", "--once", "--store", self.log.url, path)
             self.log.run("sc-log", "verify", path)
-            assert self.log.run("sc-log", "read", "--from", "1", path).stdout.splitlines() == lines, f"{path} differs"
-            copies.add(self.log.run("sc-log", "read", "--from", "1", "--times", path).stdout)
+            read = ("sc-log", "read", "--archive", "none", "--from", "1", path)
+            assert self.log.run(*read).stdout.splitlines() == lines, f"{path} differs"
+            copies.add(self.log.run(*read, "--times").stdout)
         assert len(copies) == 1, "the times differ"
         return total

@@ -91,7 +91,7 @@ class Pipeline:
         spawn = asyncio.create_subprocess_exec
         read, write = os.pipe()
         with self.stderr.open("a") as stderr:
-            self.append = await spawn("sc-log", "append", self.log, stdin=read, stdout=PIPE, stderr=stderr, limit=2**24)
+            self.append = await spawn("sc-log", "append", "--bare", self.log, stdin=read, stdout=PIPE, stderr=stderr, limit=2**24)
             self.capture = await spawn(*command, stdin=DEVNULL, stdout=write, stderr=stderr, env=os.environ | self.mock.env)
         self.processes = [self.capture, self.append]
         os.close(read)
