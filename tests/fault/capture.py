@@ -139,7 +139,7 @@ class Run:
             assert min(offset for m, offset in offsets.items() if m > n) in ends, f"message {n} is missing outside any outage"
         assert not self.replays or missing <= self.dropped, f"the replay lost {sorted(missing - self.dropped)}"
         check = subprocess.run(["sc-log", "check", self.log], capture_output=True, text=True, check=False)
-        expected = 2 if aside or missing else 0
+        expected = 2 if aside else 1 if missing else 0  # a gap is over, so it is only a warning
         assert check.returncode == expected, f"{len(aside)} set aside, {len(missing)} missing: {check.stdout}"
         return f"{len(rows)} stored, {len(aside)} set aside, {len(missing)} missing"
 
