@@ -195,7 +195,7 @@ class Loss:
 
     def know(self):
         """Nobody writes: what the log holds is the truth, and every acknowledged row is in it."""
-        for line in whole_lines(good("sc-log", "read", self.log, "--from", self.last + 1).out):
+        for line in whole_lines(good("sc-log", "read", self.log, "--archive=none", "--from", self.last + 1).out):
             offset = offset_of(line)
             check(offset > self.last and offset not in self.truth, "offset", offset, "is given again, behind", self.last)
             self.truth[offset] = line
@@ -240,7 +240,7 @@ class Loss:
         good(*argv)
 
     def check_restored(self, shipped):
-        lines = whole_lines(good("sc-log", "read", self.log).out)
+        lines = whole_lines(good("sc-log", "read", self.log, "--archive=none").out)
         offsets = [offset_of(line) for line in lines]
         check(offsets and offsets[0] == 1, "made anew it begins at", offsets[:1])
         before = None
@@ -280,7 +280,7 @@ class Loss:
         until(arrived, "the last row arrived everywhere", 60)
         self.end()
         good("sc-seal", self.log, "--force", "--archive", self.shelf)
-        here = good("sc-log", "read", self.log).out
+        here = good("sc-log", "read", self.log, "--archive=none").out
         check(here == good("sc-catchup", self.shelf + "/t").out, "the archive holds other rows than the log")
         proofs = [json.loads(good(*argv, "--json").out) for argv in
                   (("sc-log", "verify", self.log), ("sc-catchup", self.shelf + "/t", "--verify"))]
