@@ -122,7 +122,8 @@ class Job:
         argv += [f"{option}={value}" for option, value in selection.items() if value]
         if not self.has_cursor:  # it resumes after what has arrived; a writer accepts any earlier position too
             stored = [json.loads(line)[0] for line in self.received()]
-            following = max(stored, default=0) + 1
+            # A run may have ended among the lines of its last row.
+            following = max(stored, default=1) if case.filter == "several" else max(stored, default=0) + 1
             start = self.rng.randint(1, following) if case.sink in WRITERS and not case.count else following
             return argv + [f"--lines=+{start}" if case.reader == "tail" else f"--start={start}"]
         argv += ["--cursor", "disk/cursor", "--start", "earliest"]

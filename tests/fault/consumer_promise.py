@@ -14,6 +14,7 @@ import json
 import multiprocessing
 import os
 import random
+import re
 import signal
 import subprocess
 import sys
@@ -33,6 +34,9 @@ HALF_ROWS = 40
 PARALLEL_CASES = 6  # they mostly wait for cursors, which move once a second
 DELETED = "standard output was deleted"
 NO_SPACE = "No space left"
+OUTAGE_WARNING = re.compile(r".* warning: messages may be missing from log 'src': its capture recorded "
+                            r"(?:an outage before offset (\d+),|0 gaps and (\d+) outages? in this range).*\n")
+PIPE_BYTES = 4096
 
 
 def is_accepted(case):
@@ -93,6 +97,14 @@ def offset(line):
     return int(line[1:line.index(",")])
 
 
+def first_in_pipe_with(lines, last):
+    """The earliest of LINES that can share a write to a pipe with LAST. A pipe that was emptied shows no progress within it."""
+    piece = lines[:lines.index(last) + 1]
+    while sum(len(line) + 1 for line in piece) > PIPE_BYTES:
+        del piece[0]
+    return piece[0]
+
+
 def draw_count(rng, lines):
     """A --count with which a run is still going after LINES."""
     for count in itertools.count(rng.randint(3, 12)):
@@ -129,7 +141,7 @@ class Trial:
     def earliest_repeat(self):
         """After a fault: the rows in progress, or all that were sent since the cursor was last known to be current."""
         if not self.job.has_cursor:
-            return self.reached
+            return self.rows_back(1) if self.case.filter == "several" else self.reached
         if self.case.sink.startswith("exec"):
             return self.rows_back(BATCH_ROWS if self.case.sink == "exec-rows" else 1)
         return self.lines_up_to(self.confirmed)
@@ -187,7 +199,8 @@ class Trial:
             return
         self.run_until(lambda: job.number_in("waiting"), "the script reaches its gate")
         if self.case.sink != "exec-rows":
-            self.await_cursor(max((offset(line) for line in lines if offset(line) < offset(gate)), default=0))
+            unfinished = first_in_pipe_with(lines, gate) if self.case.sink == "pipe" else gate
+            self.await_cursor(max((offset(line) for line in lines if offset(line) < offset(unfinished)), default=0))
 
     def end_reader(self, number):
         self.is_disturbed = True
@@ -283,6 +296,17 @@ class Trial:
         if self.case.fault in ("none", "restart") or self.case.sink in WRITERS:
             check(all(got.count(outage) == 1 for outage in wanted), "an outage is repeated:", got)
 
+    def check_warnings(self):
+        """A healthy job that does not print outages warns of them. With a cursor, it does so once for each, over all its runs."""
+        wanted = [m["n"] for m in map(json.loads, self.messages) if m["after_outage"] and not self.case.outages]
+        warnings = OUTAGE_WARNING.findall(self.job.errors)
+        named = [int(n) for n, _ in warnings if n]
+        counted = sum(int(count) for _, count in warnings if count)
+        check(set(named) <= set(wanted) and (wanted or not counted), "a warning of an outage is needless")
+        if self.job.has_cursor and not self.case.joined:
+            is_exact = counted == len(wanted) if self.case.reader == "catchup" else named == wanted
+            check(is_exact, "the outages before", wanted, "were reported as", counted or named)
+
     def run(self):
         self.reach_middle()
         getattr(self, "on_" + self.case.fault.replace("-", "_"))()
@@ -292,9 +316,11 @@ class Trial:
         self.await_cursor(rows[-2] if self.case.sink == "pipe" else len(self.messages))
         self.job.has_ended()
         survives_rotation = self.case.sink.startswith("exec") and self.case.fault in ("rotate", "rotate-twice")
-        if self.case.fault in ("none", "restart") or survives_rotation:
-            check(not self.job.errors, "a healthy job is not quiet")
+        is_healthy = self.case.fault in ("none", "restart") or survives_rotation
+        check(not is_healthy or not OUTAGE_WARNING.sub("", self.job.errors), "a healthy job is not quiet")
         self.end_reader(signal.SIGTERM)
+        if is_healthy:
+            self.check_warnings()
         self.check_run()
         self.check_outages()
         check(not self.case.notes or list(dict.fromkeys(self.job.printed())) == self.expected, "printed lines are lost")
