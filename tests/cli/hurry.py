@@ -19,11 +19,13 @@ def main():
     ticks = Path("ticks")
     ticks.write_bytes(b"")
     with open("clock", "w+b") as file:
-        file.truncate(16)
+        file.truncate(32)
         clocks = memoryview(mmap.mmap(file.fileno(), 0)).cast("q")
 
     def set_clocks():
         passed = min(ticks.stat().st_size * TICK_S, seconds)
+        # Without the time since boot, a capture would see steps of the wall clock, and extend its outages.
+        clocks[3] = int((time.clock_gettime(time.CLOCK_BOOTTIME) + passed) * 1e6)
         clocks[0] = int((time.time() - seconds + passed) * 1e6)
         clocks[1] = int((time.monotonic() + passed) * 1e6)
 
