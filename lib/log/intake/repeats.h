@@ -5,7 +5,7 @@
  * Units     offsets count rows from 1.
  * Errors    SC_E_DATA. The caller adds the line number.
  * Safety    one thread.
- * Source    man/sc-log.1, "--source"; man/sc-pub.1, "--producer".
+ * Source    --source in man/sc-log.1, and --producer in man/sc-pub.1.
  */
 #ifndef SC_LOG_INTAKE_REPEATS_H
 #define SC_LOG_INTAKE_REPEATS_H
