@@ -121,7 +121,7 @@ first() { sc-log info --json "$1" | jq .first; }
 	sc-log trim copy/t --before "$(jq '.last + 1' <<<"$stderr")"
 	follow sc-seal 's/;.*//'
 	sc-log trim t --before 5
-	sc-log read t --payload | cmp - <(seq 5 30)
+	sc-log read t --archive none --payload | cmp - <(seq 5 30)
 	sc-log check t
 }
 
@@ -315,7 +315,7 @@ leaves_foreign_object() {
 	rm -r t
 	run -0 sc-log restore t --backup bk/t
 	[[ $output == *'offsets 1 to 1000 is damaged or missing'* ]]
-	run -65 --separate-stderr sc-log read t --json
+	run -65 --separate-stderr sc-log read t --archive none --json
 	reported '[.first, .last] == [1, 1000]'
 	fails_check damage
 	sc-seal t --archive A

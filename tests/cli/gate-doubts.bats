@@ -29,7 +29,7 @@ change_object() {
 	s3_rules '{"cold":"sealed/0*1001-"}'
 	sc-log trim t --before 1001
 	run ! sc-log trim t --before 2001
-	sc-log read t --payload | cmp - <(seq 1001 3000)
+	sc-log read t --archive none --payload | cmp - <(seq 1001 3000)
 }
 
 @test "recovered messages stay in the archive until an earlier loss is accepted" {
