@@ -33,6 +33,12 @@ every_reader() { # ROWS OPTION...: of the log t, which must be served
 	healthy "$1" sc-sub -q "$url/t" --until-end "${@:2}"
 }
 
+every_writer() { # FILE OPTION...: stores it twice in the log t, which must be served with --publish
+	healthy '' sc-log append -q t "${@:2}" <"$1"
+	healthy '' sc-pub -q "$url/t" "${@:2}" <"$1"
+	healthy '' sc-serve -q --listen 127.0.0.1:0 live=- "${@:2}" <"$1"
+}
+
 # One row on each of the last three days. Retention leaves the newest.
 overnight() { # SEAL_OPTION...
 	local hours
@@ -84,7 +90,7 @@ poll() { # RESPONSE
 }
 
 @test "a consumer that acknowledges a row of several lines once, or only needs to know of it" {
-	add t '[1,2]'
+	sc-log append -q --create --bare t <<<'[1,2]'
 	serve server t
 	mkfifo acks
 	job="sc-sub -q $url/t --from 1 --until-end --payload --filter .[]"
@@ -176,12 +182,13 @@ poll() { # RESPONSE
 }
 
 @test "messages that are arrays beginning with a string" {
-	printf '%s\n' '["trade",7,{"p":1}]' '["trade",8,{"p":2}]' '["hb"]' >in
-	healthy '' sc-log append -q --create t <in
+	sc-log create t
 	serve server --publish t
-	healthy '' sc-pub -q "$url/t" <in
-	healthy '' sc-serve -q --listen 127.0.0.1:0 live=- <in
-	healthy "$(cat in in | paste -sd ' ')" sc-log read -q t -p
+	printf '%s\n' '["trade",7,{"p":1}]' '["trade",8,{"p":2}]' '["hb"]' >in
+	every_writer in --bare
+	tac in >later # only a first line in a reader's form needs the option
+	every_writer later
+	healthy "$(cat in in later later | paste -sd ' ')" sc-log read -q t -p
 }
 
 @test "a fill from a finished archive, with a key that leaves out a channel on purpose" {
@@ -205,10 +212,12 @@ poll() { # RESPONSE
 }
 
 @test "outage lines that are kept as messages, and a query for the outages of an imported log" {
-	echo '{"sc_outage":{"kind":"gap"}}' >in
-	healthy '' sc-log append -q --create t <in
+	sc-log create t
 	serve server --publish t
-	healthy '' sc-pub -q "$url/t" <in
+	echo '{"sc_outage":{"kind":"gap"}}' >in
+	every_writer in --bare
+	echo '{}' | cat - in >later
+	every_writer later
 	healthy '' sc-sql -q t 'FROM log_outages'
 }
 
