@@ -19,7 +19,7 @@ teardown() { sc_teardown; }
 	sc-catchup A/t --from 3001 --payload | cmp - <(seq 5)
 	sc-seal t --archive A --ship --force
 	sc-log restore -q trial/t --archive A --partial --copy
-	sc-log read trial/t --payload | cmp - <(seq 5)
+	sc-log read trial/t --archive none --payload | cmp - <(seq 5)
 }
 
 @test "a reader stops at a missing segment that a partial restore omitted, also before shipped rows" {
@@ -219,7 +219,7 @@ begins_after_damage() { # OPTION...
 	rm -rf new
 	run -0 sc-log replicate --once new/t --store "$store" "$@"
 	[[ $output == *'offsets 1001 to 2000 is damaged'*'begins at offset 2001'* ]]
-	sc-log read new/t --payload | cmp - <(seq 2001 3000)
+	sc-log read new/t --archive none --payload | cmp - <(seq 2001 3000)
 }
 
 @test "a new replica begins after a damaged segment in a directory" {
