@@ -249,7 +249,7 @@ put_back() { # DIRECTORY
 	run -65 sc-log restore t --backup t
 	[[ $output == *--partial* && ! -e t.old ]]
 	sc-log restore t --backup t --partial
-	[[ $(sc-log read -q t | wc -l) == 100 && $(stat -c %a t) == 700 && -d t.old ]]
+	[[ $(sc-log read -q t --archive none | wc -l) == 100 && $(stat -c %a t) == 700 && -d t.old ]]
 }
 
 @test "a restore in place skips nothing while the log is being sealed, and warns of settings that it undoes" {
@@ -385,7 +385,7 @@ has_new_row_after() { # ROWS
 	refuses 79 ahead job
 	[[ $advice == *'without the rows that are missing there'* ]]
 	follow_advice
-	[[ $(sc-log read -q t | wc -l) == 100 ]]
+	[[ $(sc-log read -q t --archive none | wc -l) == 100 ]]
 }
 
 @test "the advice to join a history works again while the first new log still exists" {
