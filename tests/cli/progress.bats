@@ -16,7 +16,7 @@ on_terminal() { TERM=xterm script -qefc "$1" /dev/null </dev/null >screen; }
 	cat >feed <<-'END'
 		seq 2
 		until grep -q 'append: 2 rows' screen; do sleep 0.05; done
-		echo '[1,{}]'
+		printf 3 # a number without a newline gets a warning
 	END
 	on_terminal "timeout --foreground $SC_WAIT_S sh feed | sc-log append -q t"
 	grep -F $'elapsed\r\e[Ksc-log: ' screen
