@@ -76,9 +76,10 @@ beside_mount() { # KIND READER
 # on_vboxsf COMMAND...: statfs gives it the type of VirtualBox's shared folders.
 on_vboxsf() { traced -e trace=statfs,fstatfs -e inject=statfs,fstatfs:poke_exit=@arg2=56426f7800000000 "$@"; }
 
-@test "on a file system of an unknown type, appends work and a reader rebuilds nothing" {
+@test "on a file system of an unknown type, forced appends work and a reader rebuilds nothing" {
 	[[ $(on_vboxsf stat -f -c %t host) == 786f4256 ]] || skip 'strace cannot change the result of statfs'
-	seq 3 | on_vboxsf sc-log append -q --create host/t
+	run -78 on_vboxsf sc-log append -q --create host/t </dev/null
+	seq 3 | on_vboxsf sc-log append -q --create --force-network-fs host/t
 	rm host/t/index.*
 	host_files >before
 	prints <(rows 1 3) on_vboxsf sc-log read host/t
