@@ -4,8 +4,10 @@
 
 load ../interop/clock
 
+# The time since boot advances too, and first, or a capture would see a correction of the wall clock.
 skip_hours() {
-	PYTHONPATH=$SC_TESTS/fault python3 -B -c "import clock; clock.Clock('.', clock.WALL).advance($1 * 3600)"
+	PYTHONPATH=$SC_TESTS/fault python3 -B -c "from clock import BOOTTIME, WALL, Clock
+for which in BOOTTIME, WALL: Clock('.', which).advance($1 * 3600)"
 }
 
 has_row() { [[ $(sc-log tail -n 1 month) == *"\"n\":$1}"* ]]; }

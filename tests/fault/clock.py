@@ -10,7 +10,8 @@ import time
 
 from lab import SHIMS
 
-WALL, MONOTONIC = time.CLOCK_REALTIME, time.CLOCK_MONOTONIC
+WALL, MONOTONIC, BOOTTIME = time.CLOCK_REALTIME, time.CLOCK_MONOTONIC, time.CLOCK_BOOTTIME
+SLOTS = {WALL: 0, MONOTONIC: 1, BOOTTIME: 3}
 
 
 def preload(shim: str) -> dict[str, str]:
@@ -28,8 +29,8 @@ class Clock:
     def __init__(self, directory: str, which: int) -> None:
         path = os.path.join(directory, "clock")
         with open(path, "a+b") as file:
-            file.truncate(16)
-            self.us = memoryview(mmap.mmap(file.fileno(), 16)).cast("q")[which:]
+            file.truncate(32)
+            self.us = memoryview(mmap.mmap(file.fileno(), 32)).cast("q")[SLOTS[which] :]
         if not self.us[0]:
             self.advance(int(time.clock_gettime(which)))
         self.env = {**preload("clock"), "SC_CLOCK_FILE": path}
