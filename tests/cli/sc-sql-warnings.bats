@@ -24,7 +24,9 @@ on_terminal() { TERM=xterm script -qec "$1" /dev/null </dev/null; }
 
 @test "1.200 is text in a TSV file that has decimal commas" {
 	ask - 'FROM log' <<<$'p\tq\n1,5\t1.200'
-	[[ $output == '{"p":"1,5","q":"1.200"}' && $stderr == *"'p'"*"'q'"* ]]
+	[[ $output == '{"p":1.5,"q":"1.200"}' ]]
+	run -65 sc-sql - 'SELECT max(q) FROM log' <<<$'p\tq\n1,5\t1.200'
+	[[ $output == *"'q'"* ]]
 	ask - 'FROM log' <<<$'p\tq\n1,500\t1.200'
 	[[ $output == '{"p":"1,500","q":1.2}' ]]
 }
