@@ -87,11 +87,13 @@ offsets() { "$@" | cut -d, -f1 | tr -d '[' | paste -sd' '; }
 		sc-seal t --force --archive ar --target 4K
 	done
 	sc-log trim -q t --before 3
-	run -0 --separate-stderr sc-log read t --from 4 --to 4 --unique .k
+	run -0 --separate-stderr sc-log read t --from 4 --to 4 --unique .k --archive none
 	[[ $output == '[4,{"k":1}]' && $stderr == *'warning: --unique may print duplicates of earlier rows'* ]]
-	run -0 sc-log read t --from 7 --unique .k --unique-within 3s
+	run -0 sc-log read t --from 7 --unique .k --unique-within 3s --archive none
 	[[ $output == '[7,{"k":6}]' ]]
 	run -0 sc-log read t --from 4 --to 5 --unique .k --archive ar
+	[[ $output == '[5,{"k":4}]' ]]
+	run -0 sc-log read t --from 4 --to 5 --unique .k
 	[[ $output == '[5,{"k":4}]' ]]
 }
 
