@@ -99,11 +99,10 @@ subscribe() { sc-sub "$1://127.0.0.1:$port/t" --from 1 --count 1 --retry 0 "${@:
 	start subscriber sc-sub "ws://127.0.0.1:$port/t" --from 1 -T first.token
 	wait_for lines subscriber.out 1
 	step 3
-	run -77 subscribe ws -T first.token
-	wait_for has server.err 'restart the server'
-	ready server sc-serve -l ":$port" -T etc/tokens t
 	await subscriber
 	[[ $ended -eq 77 && $(stat -c %a etc/tokens) == 640 ]]
+	run -77 subscribe ws -T first.token
+	subscribe ws -T second.token
 
 	secure=(wss -T second.token --server-name sc.example.com --ca cert.pem)
 	step 4

@@ -132,11 +132,11 @@ blocked() { gives "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'tra
 	sc-seal data/trades --archive backup --force
 	add_rows 2
 	rm data/trades/sealed/*.zst
-	run ! sh load data/trades
+	run ! sh load data/trades --archive none
 	sc-seal data/trades --scrub 0
 	sc-log trim data/trades --before 7
-	run ! sh load data/trades
+	run ! sh load data/trades --archive none
 	gives 'SELECT max(sc_offset) <= 4 FROM messages' t
-	sh load data/trades --archive backup
+	sh load data/trades
 	table_equals_log
 }
