@@ -117,11 +117,11 @@ check_page() { # PROGRAM VERBS
 	done
 }
 
-# The page explains each status that the program declares.
+# The page explains each status that the program declares, or refers to sc(7) for it.
 check_statuses() { # PROGRAM PAGE
 	local status explained
 
-	explained=$(sed -n '/^\.Sh EXIT STATUS/,/^\.Sh/ { /^\.It /p }' "$2")
+	explained=$(sed -n '/^\.Sh EXIT STATUS/,/^\.Sh/ { /^\.It /p; /^For [0-9].*, see$/p }' "$2")
 	for status in $("$build/bin/$1" --print-man-statuses | sed -n 1p | grep -oE '[0-9]+'); do
 		grep -qw "$status" <<<"$explained" || fail "$2: EXIT STATUS does not explain $status"
 	done
