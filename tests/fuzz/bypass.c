@@ -7,11 +7,11 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-static void run(struct sc_span input, size_t step, enum role role, bool compress)
+static void run(struct sc_span input, size_t step, bool compress)
 {
 	struct twins t;
 
-	twins_open(&t, role, (struct sc_ws_options){ 300, compress }, 2);
+	twins_open(&t, (struct sc_ws_options){ 300, compress }, 2);
 	for (size_t at = 0; at < input.len; at += step)
 		twins_feed(&t, sc_span(input.data + at, MIN(step, input.len - at)));
 	twins_close(&t);
@@ -26,9 +26,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		return 0;
 	input = sc_span((const char *)data + 1, size - 1);
 	step = 1 + data[0] % (2 * SC_WS_PONGS_MAX); /* a Ping has two bytes or more */
-	for (int compress = 0; compress <= sc_ws_can_compress(); compress++) {
-		run(input, step, CLIENT, compress);
-		run(input, step, FALLBACK_CLIENT, compress);
-	}
+	for (int compress = 0; compress <= sc_ws_can_compress(); compress++)
+		run(input, step, compress);
 	return 0;
 }

@@ -3,7 +3,8 @@
  *
  * lws accepts input only from a descriptor. It gets one end of a Unix socket pair, the bridge, which
  * is filled, serviced with lws_service_fd and drained within one call, so it is empty between calls.
- * Neither the event loop nor the timers of lws ever run.
+ * Neither the event loop nor the timers of lws ever run. It has the server role in a client too,
+ * since its client role cannot adopt a descriptor, and parses byte by byte.
  *
  * A private bridge costs two descriptors, so a server's connections can share one instead: lws then
  * knows a connection by the number of its socket, and while lws runs, that number refers to the
@@ -18,12 +19,15 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
-#include <sys/un.h>
 
+#include "base/base64.h"
+#include "base/clock.h"
 #include "base/file.h"
 #include "net/ws/ws_internal.h"
 
 #define EXTENSION_HEADER "Sec-WebSocket-Extensions: permessage-deflate\r\n"
+#define OFFER_HEADER "Sec-WebSocket-Extensions: " SC_DEFLATE_OFFER "\r\n"
+#define ACCEPT_FIELD "Sec-WebSocket-Accept: "
 #define UPGRADE_HEADERS "Upgrade: websocket\r\nConnection: Upgrade\r\n"
 
 enum {
@@ -35,6 +39,7 @@ enum {
 	 * a fixed size it searches them linearly. Several small contexts avoid both costs. */
 	CONTEXT_CONNECTIONS = 256,
 	HANDSHAKE_BYTES = 1024,
+	MASK_BYTES = 4,
 	FREE_NUMBERS_MAX = 64,
 	SOCKET_TYPE = SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC,
 };
@@ -65,18 +70,12 @@ static int on_event(struct lws *wsi, enum lws_callback_reasons reason, void *use
 	if (!w)
 		return 0;
 	switch (reason) {
-	case LWS_CALLBACK_CLIENT_CONFIRM_EXTENSION_SUPPORTED:
-		return !w->options.compress;
 	case LWS_CALLBACK_ESTABLISHED:
 		/* With a Close prepared, lws waits after a fault instead of closing the descriptor. */
 		lws_close_reason(wsi, LWS_CLOSE_STATUS_PROTOCOL_ERR, NULL, 0);
 		w->established = true;
 		break;
-	case LWS_CALLBACK_CLIENT_ESTABLISHED:
-		w->established = true;
-		break;
 	case LWS_CALLBACK_RECEIVE:
-	case LWS_CALLBACK_CLIENT_RECEIVE:
 		w->received = true;
 		sc_ws_queue_piece(w, lws_frame_is_binary(wsi) ? SC_FRAME_BINARY : SC_FRAME_TEXT,
 				  w->options.compress &&
@@ -84,7 +83,6 @@ static int on_event(struct lws *wsi, enum lws_callback_reasons reason, void *use
 				  lws_is_final_fragment(wsi), sc_span(in, len));
 		break;
 	case LWS_CALLBACK_RECEIVE_PONG:
-	case LWS_CALLBACK_CLIENT_RECEIVE_PONG:
 		if (len)
 			sc_ws_queue(w, SC_FRAME_PONG, sc_span(in, len));
 		break;
@@ -100,7 +98,7 @@ static int on_event(struct lws *wsi, enum lws_callback_reasons reason, void *use
 	return 0;
 }
 
-/* These only select a buffer size. No peer sees their names. The client role uses the first. */
+/* These only select a buffer size. No peer sees their names. */
 static const struct lws_protocols protocols[] = {
 	{ .name = "client", .callback = on_event, .rx_buffer_size = CLIENT_READ_BYTES },
 	{ .name = "private", .callback = on_event, .rx_buffer_size = PRIVATE_READ_BYTES },
@@ -122,7 +120,7 @@ static int pass_through(struct lws_context *context, const struct lws_extension 
 }
 
 static const struct lws_extension *const extensions = (const struct lws_extension[]){
-	{ "permessage-deflate", pass_through, SC_DEFLATE_OFFER },
+	{ "permessage-deflate", pass_through, NULL },
 	{ 0 },
 };
 #endif
@@ -130,11 +128,6 @@ static const struct lws_extension *const extensions = (const struct lws_extensio
 bool sc_ws_can_compress(void)
 {
 	return extensions;
-}
-
-const char *sc_ws_library_version(void)
-{
-	return lws_get_library_version();
 }
 
 /* Since 5.0 the server role checks text for UTF-8 by default, even while it is compressed. */
@@ -243,7 +236,7 @@ static bool open_bridge(struct sc_ws_pool *p)
 	return p->parked >= 0;
 }
 
-int sc_ws_pool_new_unprobed(struct sc_ws_pool **ret_pool, struct sc_err *err)
+int sc_ws_pool_new(struct sc_ws_pool **ret_pool, struct sc_err *err)
 {
 	struct sc_ws_pool *p = context_take();
 
@@ -330,7 +323,7 @@ static const struct lws_protocols *protocol_of(const struct sc_ws *w)
 	return &protocols[w->client ? 0 : w->socket ? 2 : 1];
 }
 
-static void parse(struct sc_ws *w, struct sc_span input)
+static void parse_as_is(struct sc_ws *w, struct sc_span input)
 {
 	ssize_t read_bytes = (ssize_t)protocol_of(w)->rx_buffer_size;
 
@@ -354,6 +347,56 @@ static void parse(struct sc_ws *w, struct sc_span input)
 	}
 }
 
+/* Copies one BYTE of a frame's header to OUT, and the mask after its last. Returns the length. */
+static size_t mask_header(struct sc_ws *w, char byte, char *out)
+{
+	uint64_t payload_len;
+	size_t header_len;
+
+	w->header[w->header_at++] = (unsigned char)byte;
+	out[0] = (char)(w->header_at == 2 ? byte | SC_FRAME_MASKED : byte);
+	payload_len = sc_frame_payload_len(w->header, &header_len);
+	if (w->header_at < header_len)
+		return 1;
+	memset(out + 1, 0, MASK_BYTES);
+	w->header_at = 0;
+	w->payload_left = payload_len;
+	return 1 + MASK_BYTES;
+}
+
+/* Since 5.0, the server role refuses a frame without a mask. A mask of zeros changes no byte. */
+static void parse_masked(struct sc_ws *w, struct sc_span input)
+{
+	char buffer[CLIENT_READ_BYTES];
+	size_t len = 0;
+
+	while (input.len) {
+		size_t used = 1;
+
+		if (w->payload_left) {
+			used = MIN(MIN(w->payload_left, input.len), sizeof(buffer) - len);
+			memcpy(buffer + len, input.data, used);
+			len += used;
+			w->payload_left -= used;
+		} else {
+			len += mask_header(w, input.data[0], buffer + len);
+		}
+		input = sc_span_skip(input, used);
+		if (!input.len || len + 1 + MASK_BYTES > sizeof(buffer)) {
+			parse_as_is(w, sc_span(buffer, len));
+			len = 0;
+		}
+	}
+}
+
+static void parse(struct sc_ws *w, struct sc_span input)
+{
+	if (w->client)
+		parse_masked(w, input);
+	else
+		parse_as_is(w, input);
+}
+
 /* What lws has written, NUL-terminated. */
 static struct sc_span take_output(const struct sc_ws *w, char buffer[HANDSHAKE_BYTES])
 {
@@ -374,8 +417,7 @@ static void queue_pong(struct sc_ws *w)
 	if (!service(w, POLLOUT) || lws_partial_buffered(w->wsi))
 		sc_ws_queue_fault(w, 1011, NULL);
 	frame = take_output(w, buffer);
-	if (w->client && frame.len >= 2 &&
-	    !(frame.data[1] & SC_FRAME_MASKED)) { /* SC_WS_CLIENT_AS_SERVER */
+	if (w->client && frame.len >= 2) {
 		(void)sc_frame_put(&masked, SC_FRAME_PONG, true, false, true,
 				   sc_span_skip(frame, 2));
 		frame = sc_bytes_span(&masked);
@@ -466,7 +508,7 @@ static bool grow(struct sc_ws_pool *last)
 	long limit = sysconf(_SC_OPEN_MAX);
 	struct sc_ws_pool *p;
 
-	if (sc_ws_pool_new_unprobed(&p, NULL) < 0)
+	if (sc_ws_pool_new(&p, NULL) < 0)
 		return false;
 	if (p->parked >= limit - MIN(limit / 16, 64)) {
 		sc_ws_pool_free(p);
@@ -509,7 +551,7 @@ bool sc_ws_key_valid(struct sc_span key)
 	return n == 22 && sc_span_is(sc_span_skip(key, n), "=="); /* 16 bytes in base64 */
 }
 
-/* Starts lws in the server role. Returns the Sec-WebSocket-Accept line within TEXT, or NULL. */
+/* Starts lws. Returns the Sec-WebSocket-Accept line within TEXT, or NULL. */
 static const char *adopt(struct sc_ws *w, struct sc_span key, char text[HANDSHAKE_BYTES])
 {
 	int ends[2] = { -1, w->socket ? *w->socket : -1 };
@@ -529,7 +571,7 @@ static const char *adopt(struct sc_ws *w, struct sc_span key, char text[HANDSHAK
 	w->wsi = lws_adopt_socket_vhost_readbuf(w->pool->vhost, ends[1], text, strlen(text));
 	(void)take_output(w, text);
 	leave(w);
-	return w->wsi && w->established ? strstr(text, "Sec-WebSocket-Accept:") : NULL;
+	return w->wsi && w->established ? strstr(text, ACCEPT_FIELD) : NULL;
 }
 
 /* Ends the lws connection, which closes its descriptor. */
@@ -539,14 +581,12 @@ static void release(struct sc_ws *w)
 
 	if (w->wsi) {
 		current = w;
-		/* A client that ran out of memory has no socket. 4.3 may leave the rest to a timer. */
-		if (lws_get_socket_fd(w->wsi) < 0 || service(w, POLLHUP | POLLERR))
+		if (service(w, POLLHUP | POLLERR)) /* 4.3 may leave the rest to a timer */
 			lws_set_timeout(w->wsi, PENDING_TIMEOUT_USER_OK, LWS_TO_KILL_SYNC);
 		current = NULL;
 		if (w->socket)
 			*w->socket = -1;
 	}
-	w->established = false;
 	if (!w->socket)
 		sc_close(&w->bridge);
 	else if (p->parked >= 0) /* it may be the last reference to the socket */
@@ -569,69 +609,34 @@ int sc_ws_accept(struct sc_ws_pool *pool, int *socket, struct sc_span key,
 	return 0;
 }
 
-/* Other processes can connect to an abstract socket too. */
-static int accept_self(int listener)
-{
-	for (;;) {
-		int fd = accept4(listener, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
-		struct ucred peer;
-		socklen_t len = sizeof(peer);
-
-		if (fd < 0 || (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &len) == 0 &&
-			       peer.pid == getpid()))
-			return fd;
-		close(fd);
-	}
-}
-
-/* lws cannot adopt a client's socket, so it connects to a listener that exists during this call. */
-static bool connect_bridge(struct sc_ws *w)
-{
-	struct sc_ws_pool *p = w->pool;
-	struct sockaddr_un address = { .sun_family = AF_UNIX };
-	socklen_t len = sizeof(address);
-	char name[16];
-	struct lws_client_connect_info info = {
-		.context = p->context, .vhost = p->vhost, .address = name, .host = "sc", .path = "/"
-	};
-	int listener = socket(AF_UNIX, SOCKET_TYPE, 0);
-
-	/* Without a name, bind picks an abstract one of five characters: unix(7), "Autobind". */
-	if (listener >= 0 &&
-	    bind(listener, (struct sockaddr *)&address, sizeof(sa_family_t)) == 0 &&
-	    listen(listener, SOMAXCONN) == 0 &&
-	    getsockname(listener, (struct sockaddr *)&address, &len) == 0 && enter(w)) {
-		snprintf(name, sizeof(name), "+@%.5s", address.sun_path + 1);
-		w->wsi = lws_client_connect_via_info(&info);
-		w->bridge = w->wsi ? accept_self(listener) : -1;
-		leave(w);
-	}
-	sc_close(&listener);
-	return w->bridge >= 0;
-}
-
-int sc_ws_connect_as(enum sc_ws_role role, struct sc_ws_options options, struct sc_bytes *out,
-		     struct sc_ws **ret_ws, struct sc_err *err)
+int sc_ws_connect(struct sc_ws_options options, struct sc_bytes *out, struct sc_ws **ret_ws,
+		  struct sc_err *err)
 {
 	struct sc_ws *w = connection_new(options, true, NULL);
 	struct sc_ws_pool *p = w ? context_take() : NULL;
-	char text[HANDSHAKE_BYTES];
-	const char *headers;
+	struct sc_bytes key;
+	char nonce[16];
 
-	if (!p || !join(w, p) || !connect_bridge(w))
+	if (!p || !join(w, p))
 		return handshake_failed(w, err);
-	headers = strstr(take_output(w, text).data, "Upgrade:");
-	if (!headers || sc_bytes_puts(out, headers) < 0)
+	sc_random(nonce, sizeof(nonce));
+	key = sc_bytes_fixed(w->key, sizeof(w->key));
+	(void)sc_base64_put(&key, sc_span(nonce, sizeof(nonce)));
+	if (sc_bytes_putf(out,
+			  UPGRADE_HEADERS
+			  "Sec-WebSocket-Key: %.24s\r\n%sSec-WebSocket-Version: 13\r\n\r\n",
+			  w->key, w->options.compress ? OFFER_HEADER : "") < 0)
 		return handshake_failed(w, err);
-	w->role = role;
 	*ret_ws = w;
 	return 0;
 }
 
+/* lws responds to our key as a server does, and the real server must have sent the same value. */
 int sc_ws_confirm(struct sc_ws *w, struct sc_span accept, struct sc_span extension,
 		  struct sc_err *err)
 {
 	char text[HANDSHAKE_BYTES];
+	const char *line;
 
 	if (extension.len && !w->options.compress)
 		return sc_err_set(err, SC_E_PROTOCOL, "cannot open a WebSocket at",
@@ -639,19 +644,14 @@ int sc_ws_confirm(struct sc_ws *w, struct sc_span accept, struct sc_span extensi
 	if (extension.len && sc_inflate_agree(extension, &w->takeover, err) < 0)
 		return SC_E_PROTOCOL;
 	w->options.compress = extension.len > 0;
-	snprintf(text, sizeof(text),
-		 "HTTP/1.1 101 OK\r\n" UPGRADE_HEADERS "Sec-WebSocket-Accept: %.*s\r\n%s\r\n",
-		 (int)MIN(accept.len, 64), accept.data, extension.len ? EXTENSION_HEADER : "");
-	(void)enter(w);
-	parse(w, sc_span_str(text));
-	leave(w);
-	if (!w->established)
+	line = adopt(w, sc_span(w->key, sizeof(w->key)), text);
+	if (!line)
+		return setup_failed(err);
+	line += strlen(ACCEPT_FIELD);
+	if (!sc_span_equal(accept, sc_span(line, strcspn(line, "\r"))))
 		return sc_err_set(err, SC_E_PROTOCOL, "cannot open a WebSocket at",
 				  "the server's Sec-WebSocket-Accept does not match the key");
-	if (w->role == SC_WS_CLIENT)
-		return 0;
-	release(w);
-	return adopt(w, SC_SPAN("unused"), text) ? 0 : setup_failed(err);
+	return 0;
 }
 
 void sc_ws_free(struct sc_ws *w)

@@ -3,8 +3,7 @@
  * transport: it feeds in the bytes that it reads, takes events out, and writes every frame.
  *
  * Owns      an event's data is borrowed until the next call on any connection of the same pool.
- * Errors    SC_E_NOMEM, SC_E_IO (no descriptors); SC_E_PROTOCOL for a faulty peer; SC_E_CONFIG from
- *           sc_ws_pool_new and sc_ws_connect if libwebsockets fails its self-test.
+ * Errors    SC_E_NOMEM, SC_E_IO (no descriptors); SC_E_PROTOCOL for a faulty peer.
  * Safety    one thread at a time for a pool and its connections. No call blocks or runs a hook.
  * Source    RFC 6455, RFC 7692; man/sc-wire.7, "WebSocket transport".
  */

@@ -1,19 +1,12 @@
 /*
  * net/ws/ws_internal.h: the three stages of a connection's input. ws_screen.c decides which bytes
  * libwebsockets gets, and in which pieces; ws.c runs the library; ws_queue.c holds what it parsed.
- * ws_probe.c chooses the library's parser.
  */
 #ifndef SC_NET_WS_WS_INTERNAL_H
 #define SC_NET_WS_WS_INTERNAL_H
 
 #include "net/ws/deflate.h"
 #include "net/ws/ws.h"
-
-enum sc_ws_role {
-	SC_WS_SERVER,
-	SC_WS_CLIENT,
-	SC_WS_CLIENT_AS_SERVER, /* after its handshake, the library's server role parses its input */
-};
 
 struct sc_ws {
 	struct sc_ws_options options;
@@ -30,7 +23,9 @@ struct sc_ws {
 	size_t block_min_bytes;      /* 0 unless blocks are expected */
 
 	/* ws.c */
-	enum sc_ws_role role;
+	char key[24];                /* a client's Sec-WebSocket-Key */
+	unsigned char header[14], header_at; /* of the frame to which a client is adding a mask */
+	uint64_t payload_left;       /* of that frame */
 	struct sc_ws_pool *pool;
 	struct lws *wsi;             /* NULL once libwebsockets has closed its descriptor */
 	int bridge;                  /* our end */
@@ -44,11 +39,6 @@ struct sc_ws {
 	struct sc_inflate **inflate; /* the pool's */
 	bool takeover, discard;
 };
-
-const char *sc_ws_library_version(void);
-int sc_ws_pool_new_unprobed(struct sc_ws_pool **ret_pool, struct sc_err *err);
-int sc_ws_connect_as(enum sc_ws_role role, struct sc_ws_options options, struct sc_bytes *out,
-		     struct sc_ws **ret_ws, struct sc_err *err);
 
 struct sc_ws_plan {
 	size_t len;                        /* how much of the input libwebsockets gets */

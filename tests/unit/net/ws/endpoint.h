@@ -14,7 +14,6 @@ enum role {
 	SERVER, /* uses the shared bridge */
 	PRIVATE_SERVER,
 	ROLES,
-	FALLBACK_CLIENT, /* uses the library's client-side parser, even where that fails the self-test */
 };
 
 struct endpoint {
@@ -49,10 +48,7 @@ static inline void endpoint_open(struct endpoint *e, struct sc_ws_pool *pool, en
 
 	*e = (struct endpoint){ .server = server, .log.max = SIZE_MAX / 2 };
 	if (!server) {
-		if (role == CLIENT)
-			must(sc_ws_connect(options, &request, &client, NULL) == 0);
-		else
-			must(sc_ws_connect_as(SC_WS_CLIENT, options, &request, &client, NULL) == 0);
+		must(sc_ws_connect(options, &request, &client, NULL) == 0);
 		key = header_value(&request, "Sec-WebSocket-Key: ");
 	}
 	must(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, e->sockets) == 0);

@@ -8,13 +8,13 @@ struct twins {
 	struct endpoint fast, plain;
 };
 
-static inline void twins_open(struct twins *t, enum role role, struct sc_ws_options options, size_t block_min_bytes)
+static inline void twins_open(struct twins *t, struct sc_ws_options options, size_t block_min_bytes)
 {
 	struct sc_ws_pool *pool = NULL;
 
 	must(sc_ws_pool_new(&pool, NULL) == 0);
-	endpoint_open(&t->fast, pool, role, options);
-	endpoint_open(&t->plain, pool, role, options);
+	endpoint_open(&t->fast, pool, CLIENT, options);
+	endpoint_open(&t->plain, pool, CLIENT, options);
 	sc_ws_expect_blocks(t->fast.ws, block_min_bytes);
 	sc_ws_pool_free(pool);
 }

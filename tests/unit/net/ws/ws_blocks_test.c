@@ -1,14 +1,13 @@
 /*
  * Goal    the payload of an expected block, and of nothing else, bypasses libwebsockets, and no event
  *         changes.
- * Method  clients with and without sc_ws_expect_blocks get the same frames, with either parser.
+ * Method  clients with and without sc_ws_expect_blocks get the same frames.
  */
 #include "../../check.h"
 #include "twins.h"
 
 enum { SMALL = 20, LIMIT = 70000, EDGE_BYTES = 40 };
 
-static const enum role roles[] = { CLIENT, FALLBACK_CLIENT };
 static struct sc_bytes wire = { .max = 1 << 20 };
 
 static void put(int first_byte, struct sc_span payload)
@@ -38,17 +37,14 @@ static struct sc_span take_wire(void)
 
 static void expect_split(struct sc_span input, size_t at, const char *want)
 {
-	for (size_t i = 0; i < SC_COUNT(roles); i++) {
-		struct twins t;
+	struct twins t;
 
-		twins_open(&t, roles[i], (struct sc_ws_options){ LIMIT, false }, SMALL);
-		twins_feed(&t, sc_span(input.data, at));
-		twins_feed(&t, sc_span_skip(input, at));
-		/* The other parser has faults of its own in some releases. */
-		if (roles[i] == CLIENT && strcmp(sc_bytes_str(&t.fast.log), want) != 0)
-			FAIL("split at %zu: '%s', not '%s'", at, t.fast.log.data, want);
-		twins_close(&t);
-	}
+	twins_open(&t, (struct sc_ws_options){ LIMIT, false }, SMALL);
+	twins_feed(&t, sc_span(input.data, at));
+	twins_feed(&t, sc_span_skip(input, at));
+	if (strcmp(sc_bytes_str(&t.fast.log), want) != 0)
+		FAIL("split at %zu: '%s', not '%s'", at, t.fast.log.data, want);
+	twins_close(&t);
 }
 
 /* Splits the frames put so far at every byte, or if they are long, at those near either end. */
@@ -139,17 +135,14 @@ static void expect_bypass(int first_byte, size_t len, bool want)
 {
 	const struct sc_ws_options options = { LIMIT, sc_ws_can_compress() };
 	struct sc_span frame;
+	struct twins t;
 
 	put(first_byte, pattern(len));
 	frame = take_wire();
-	for (size_t i = 0; i < SC_COUNT(roles); i++) {
-		struct twins t;
-
-		twins_open(&t, roles[i], options, SC_WS_BLOCK_MIN_BYTES);
-		CHECK_INT(bypasses(&t.fast, frame), want);
-		CHECK(!bypasses(&t.plain, frame));
-		twins_close(&t);
-	}
+	twins_open(&t, options, SC_WS_BLOCK_MIN_BYTES);
+	CHECK_INT(bypasses(&t.fast, frame), want);
+	CHECK(!bypasses(&t.plain, frame));
+	twins_close(&t);
 }
 
 TEST(only_an_expected_block_bypasses_the_library)

@@ -4,7 +4,6 @@
  * Method  generated frames are fed to both roles in pieces of many sizes; the events are compared.
  */
 #include <fcntl.h>
-#include <libwebsockets.h>
 #include <pthread.h>
 #include <signal.h>
 #include <sys/epoll.h>
@@ -265,30 +264,6 @@ TEST(a_handshake_that_the_library_abandons_leaves_the_pool_usable)
 	close(ends[1]);
 	endpoint_close(&e);
 	sc_ws_pool_free(pool);
-}
-
-static const char *failing_allocation;
-
-static void *allocate(void *old, size_t size, const char *purpose)
-{
-	if (size == 0) {
-		free(old);
-		return NULL;
-	}
-	return failing_allocation && !strcmp(purpose, failing_allocation) ? NULL
-									  : realloc(old, size);
-}
-
-/* The library then returns a connection without a socket, and aborts if that is serviced. */
-TEST(a_client_fails_cleanly_without_memory_for_the_header_table)
-{
-	struct sc_bytes out = { .max = 1000 };
-	struct sc_ws *ws;
-
-	lws_set_allocator(allocate);
-	failing_allocation = "ah struct";
-	CHECK(sc_ws_connect(plain, &out, &ws, NULL) < 0);
-	failing_allocation = NULL;
 }
 
 TEST(the_client_offers_compression_on_request_and_checks_the_accept_value)
