@@ -1,6 +1,7 @@
 /* json/jq/fast_builtins.c: the fast path's functions of strings and numbers. */
 #include <math.h>
 
+#include "cli/watchdog.h"
 #include "json/jq/fast_internal.h"
 
 static bool is_exact(const struct sc_fast *f, const struct sc_fast_value *v)
@@ -277,12 +278,34 @@ bool sc_fast_push_arithmetic(struct sc_fast *f, char symbol, uint32_t left, uint
 	return push_string(f, sc_fast_unquote(a->text), sc_fast_unquote(b->text));
 }
 
+/* With the settings of libjq. */
+bool sc_fast_compile_regex(OnigRegex *ret_regex, struct sc_span pattern, bool ignores_case)
+{
+	const OnigUChar *start = (const OnigUChar *)pattern.data;
+	const OnigOptionType options = ignores_case ? ONIG_OPTION_IGNORECASE : ONIG_OPTION_NONE;
+
+	return onig_new(ret_regex, start, start + pattern.len, options | ONIG_OPTION_CAPTURE_GROUP,
+			ONIG_ENCODING_UTF8, ONIG_SYNTAX_PERL_NG, NULL) == ONIG_NORMAL;
+}
+
+/* A search cannot be cancelled, so the watchdog ends the process if it is still running. */
+static void keep_searching(void *unused)
+{
+	(void)unused;
+}
+
 bool sc_fast_search(struct sc_fast *f, const struct sc_fast_call *call, uint32_t input)
 {
+	const OnigUChar *start, *end;
 	struct sc_span text;
-	bool found;
+	int at;
 
-	if (!call->regex || !characters(f, input, &text) || !sc_fast_spend(f, text.len))
+	if (!call->regex || !characters(f, input, &text) || !sc_fast_spend(f, text.len) ||
+	    !sc_watchdog_enter(keep_searching, NULL))
 		return false;
-	return sc_regex_search(call->regex, text, &found) && sc_fast_push_bool(f, found);
+	start = (const OnigUChar *)text.data;
+	end = start + text.len;
+	at = onig_search(call->regex, start, end, start, end, NULL, ONIG_OPTION_NONE);
+	(void)sc_watchdog_leave();
+	return at >= ONIG_MISMATCH && sc_fast_push_bool(f, at >= 0);
 }
