@@ -15,6 +15,7 @@
 
 struct decoder {
 	const struct sc_encoding *encoding; /* NULL: only copy */
+	iconv_t unicode;
 	z_stream zlib;
 	ZSTD_DCtx *zstd;
 	bool inside; /* a compressed frame has begun and not ended */
@@ -82,7 +83,7 @@ int sc_sql_source_filter(struct sc_sql_file *f, sc_sql_filter *filter, void *arg
 	return rc < 0 ? rc : fill(f, err);
 }
 
-/* DuckDB could decompress too, but it accepts a truncated file. */
+/* DuckDB could decompress too, but not a pipe, and before 2.0 it accepts a truncated gzip file. */
 static int decode(void *arg, struct sc_span *in, struct sc_bytes *out, struct sc_err *err)
 {
 	struct decoder *d = arg;
@@ -93,8 +94,8 @@ static int decode(void *arg, struct sc_span *in, struct sc_bytes *out, struct sc
 		return sc_err_nomem(err, "cannot read");
 	if (!d->encoding) {
 		sc_bytes_put(out, in->data, from.pos = in->len);
-	} else if (d->encoding->unit_bytes) {
-		from.pos = sc_encoding_transcode(d->encoding, *in, out);
+	} else if (d->unicode) {
+		from.pos = sc_encoding_transcode(d->unicode, *in, out);
 		valid = in->len - from.pos < 4; /* the rest of a character may follow */
 	} else if (d->zstd) {
 		ZSTD_outBuffer to = { out->data, out->cap, 0 };
@@ -123,20 +124,34 @@ static int decode(void *arg, struct sc_span *in, struct sc_bytes *out, struct sc
 				     d->encoding->name, d->consumed);
 }
 
+static int open_decoder(struct decoder *d, struct sc_err *err)
+{
+	if (d->encoding->format == SC_ENCODING_ZSTD)
+		return (d->zstd = ZSTD_createDCtx()) ? 0 : sc_err_nomem(err, "cannot read");
+	if (d->encoding->format == SC_ENCODING_GZIP)
+		return inflateInit2(&d->zlib, MAX_WBITS + 16) ? sc_err_nomem(err, "cannot read")
+							      : 0;
+	d->unicode = sc_encoding_open(d->encoding);
+	if (d->unicode)
+		return 0;
+	SC_FILE_ERROR(err, "it is %s", d->encoding->name);
+	return sc_err_next(err, "%s", d->encoding->hint);
+}
+
 int sc_sql_source_convert(struct sc_sql_file *f, const struct sc_encoding *encoding,
 			  struct sc_err *err)
 {
 	struct decoder d = { .encoding = encoding };
-	int rc;
+	int rc = encoding ? open_decoder(&d, err) : 0;
 
-	if (encoding && encoding->format == SC_ENCODING_ZSTD
-		    ? !(d.zstd = ZSTD_createDCtx())
-		    : inflateInit2(&d.zlib, MAX_WBITS + 16) != Z_OK)
-		return sc_err_nomem(err, "cannot read");
+	if (rc < 0)
+		return rc;
 	rc = sc_sql_source_filter(f, decode, &d, err);
 	if (rc == 0 && encoding && d.inside)
 		rc = SC_FILE_ERROR(err, "its %s data is truncated at byte %zu", encoding->name,
 				   d.consumed);
+	if (d.unicode)
+		iconv_close(d.unicode);
 	inflateEnd(&d.zlib);
 	ZSTD_freeDCtx(d.zstd);
 	return rc;
@@ -156,12 +171,7 @@ int sc_sql_source_open(struct sc_sql_file *f, struct sc_err *err)
 	rc = fill(f, err);
 	while (rc == 0) {
 		e = sc_encoding_detect(sc_bytes_span(&f->unread));
-		e = e && e->format == SC_ENCODING_PARQUET ? NULL : e;
-		if (e && !e->format && !e->unit_bytes) {
-			SC_FILE_ERROR(err, "it is %s", e->name);
-			return sc_err_next(err, "%s", e->hint);
-		}
-		if (!e)
+		if (!e || e->format == SC_ENCODING_PARQUET)
 			break;
 		rc = sc_sql_source_convert(f, e, err);
 	}

@@ -2,7 +2,7 @@
 #include "text/encoding.h"
 
 #define START(bytes) bytes, sizeof(bytes) - 1
-#define UNICODE(text) .name = (text), "convert it with `iconv -f " text " -t UTF-8`"
+#define UNICODE(text) .name = (text), .hint = "convert it with `iconv -f " text " -t UTF-8`"
 #define COMPRESSED(tool) .name = tool "-compressed", .hint = "decompress it with `" tool " -dc`"
 
 /* A '?' matches any ASCII character but NUL. The first match wins. */
@@ -11,14 +11,14 @@ static const struct {
 	size_t len;
 	struct sc_encoding encoding;
 } signatures[] = {
-	{ START("\xff\xfe\0\0"), { UNICODE("UTF-32"), 4, false } },
-	{ START("\0\0\xfe\xff"), { UNICODE("UTF-32"), 4, true } },
-	{ START("\xff\xfe"), { UNICODE("UTF-16"), 2, false } },
-	{ START("\xfe\xff"), { UNICODE("UTF-16"), 2, true } },
-	{ START("?\0\0\0?\0\0\0"), { UNICODE("UTF-32LE"), 4, false } },
-	{ START("\0\0\0?\0\0\0?"), { UNICODE("UTF-32BE"), 4, true } },
-	{ START("?\0?\0"), { UNICODE("UTF-16LE"), 2, false } },
-	{ START("\0?\0?"), { UNICODE("UTF-16BE"), 2, true } },
+	{ START("\xff\xfe\0\0"), { UNICODE("UTF-32"), .format = SC_ENCODING_MARKED } },
+	{ START("\0\0\xfe\xff"), { UNICODE("UTF-32"), .format = SC_ENCODING_MARKED } },
+	{ START("\xff\xfe"), { UNICODE("UTF-16"), .format = SC_ENCODING_MARKED } },
+	{ START("\xfe\xff"), { UNICODE("UTF-16"), .format = SC_ENCODING_MARKED } },
+	{ START("?\0\0\0?\0\0\0"), { UNICODE("UTF-32LE") } },
+	{ START("\0\0\0?\0\0\0?"), { UNICODE("UTF-32BE") } },
+	{ START("?\0?\0"), { UNICODE("UTF-16LE") } },
+	{ START("\0?\0?"), { UNICODE("UTF-16BE") } },
 	{ START("\x1f\x8b"), { COMPRESSED("gzip"), .format = SC_ENCODING_GZIP } },
 	{ START("\x28\xb5\x2f\xfd"), { COMPRESSED("zstd"), .format = SC_ENCODING_ZSTD } },
 	{ START("?\x2a\x4d\x18"), { COMPRESSED("zstd"), .format = SC_ENCODING_ZSTD } },
@@ -55,45 +55,22 @@ const struct sc_encoding *sc_encoding_detect(struct sc_span start)
 	return NULL;
 }
 
-/* UINT32_MAX if the input ends inside the code unit. */
-static uint32_t next_unit(struct sc_span *rest, const struct sc_encoding *encoding)
+iconv_t sc_encoding_open(const struct sc_encoding *encoding)
 {
-	unsigned size = encoding->unit_bytes;
-	uint32_t unit = 0;
+	iconv_t from;
 
-	if (rest->len < size)
-		return UINT32_MAX;
-	for (unsigned i = 0; i < size; i++)
-		unit = unit << 8 |
-		       (unsigned char)rest->data[encoding->big_endian ? i : size - 1 - i];
-	*rest = sc_span_skip(*rest, size);
-	return unit;
+	if (encoding->format != SC_ENCODING_MARKED)
+		return NULL;
+	from = iconv_open("UTF-8", encoding->name);
+	return (intptr_t)from == -1 ? NULL : from;
 }
 
-/* iconv(3) is avoided: it loads modules that small systems do not install. */
-size_t sc_encoding_transcode(const struct sc_encoding *encoding, struct sc_span text,
-			     struct sc_bytes *out)
+size_t sc_encoding_transcode(iconv_t from, struct sc_span text, struct sc_bytes *out)
 {
-	static const unsigned char lead[] = { 0, 0xc0, 0xe0, 0xf0 };
-	size_t valid = 0;
+	char *in = (char *)text.data, *to = out->data + out->len;
+	size_t left = text.len, room = out->cap - out->len;
 
-	for (struct sc_span rest = text; rest.len; valid = text.len - rest.len) {
-		uint32_t point = next_unit(&rest, encoding);
-		int more;
-
-		if (point >= 0xd800 && point <= 0xdfff) {
-			uint32_t low = next_unit(&rest, encoding);
-
-			if (point > 0xdbff || low < 0xdc00 || low > 0xdfff)
-				return valid;
-			point = 0x10000 + ((point - 0xd800) << 10) + (low - 0xdc00);
-		}
-		if (point > 0x10ffff)
-			return valid;
-		more = (point >= 0x80) + (point >= 0x800) + (point >= 0x10000);
-		out->data[out->len++] = (char)(lead[more] | point >> 6 * more);
-		while (more--)
-			out->data[out->len++] = (char)(0x80 | (point >> 6 * more & 0x3f));
-	}
-	return valid;
+	(void)iconv(from, &in, &left, &to, &room);
+	out->len = (size_t)(to - out->data);
+	return text.len - left;
 }

@@ -1,10 +1,12 @@
 /*
  * text/encoding.h: recognizes input that is not UTF-8 text by its first bytes.
  *
- * Safety    pure; any bytes are safe input. No JSON text matches.
+ * Safety    any bytes are safe input. No JSON text matches.
  */
 #ifndef SC_TEXT_ENCODING_H
 #define SC_TEXT_ENCODING_H
+
+#include <iconv.h>
 
 #include "base/bytes.h"
 
@@ -13,15 +15,16 @@
 struct sc_encoding {
 	const char *name; /* completes "it is ...": "UTF-16", "gzip-compressed" */
 	const char *hint; /* how to convert it, in a pipeline */
-	unsigned unit_bytes; /* 2 for UTF-16, 4 for UTF-32, otherwise 0 */
-	bool big_endian;
-	enum { SC_ENCODING_OTHER, SC_ENCODING_GZIP, SC_ENCODING_ZSTD, SC_ENCODING_PARQUET } format;
+	/* MARKED is UTF-16 or UTF-32 with a byte order mark. */
+	enum { SC_ENCODING_OTHER, SC_ENCODING_MARKED, SC_ENCODING_GZIP, SC_ENCODING_ZSTD, SC_ENCODING_PARQUET } format;
 };
 
 /* NULL if START may be the beginning of UTF-8 text. */
 const struct sc_encoding *sc_encoding_detect(struct sc_span start);
-/* Appends UTF-16 or UTF-32 TEXT to OUT, which has room, as UTF-8. Returns how many bytes were valid. */
-size_t sc_encoding_transcode(const struct sc_encoding *encoding, struct sc_span text, struct sc_bytes *out);
+/* A converter to UTF-8, for iconv_close. NULL unless the encoding is MARKED and the system has one. */
+iconv_t sc_encoding_open(const struct sc_encoding *encoding);
+/* Appends TEXT to OUT, which has room, as UTF-8. Returns how many bytes were valid. */
+size_t sc_encoding_transcode(iconv_t from, struct sc_span text, struct sc_bytes *out);
 
 static inline struct sc_span sc_encoding_skip_bom(struct sc_span text)
 {

@@ -64,16 +64,25 @@ static void normalize(struct sc_bytes *text)
 static int decode(struct sc_textfile *file, struct sc_span raw, struct sc_err *err)
 {
 	const struct sc_encoding *encoding = sc_encoding_detect(raw);
+	iconv_t from = encoding ? sc_encoding_open(encoding) : NULL;
 	struct sc_bytes *text = &file->text;
 	const char *nul;
 
-	if (!encoding) {
+	if (from) {
+		const size_t valid = sc_encoding_transcode(from, raw, text);
+
+		iconv_close(from);
+		if (valid < raw.len) {
+			file->line = sc_textfile_line_at(file, text->len);
+			return sc_textfile_error(file, err, SC_E_CONFIG, "invalid %s",
+						 encoding->name);
+		}
+	} else if (encoding) {
+		sc_textfile_error(file, err, SC_E_CONFIG, "it is %s", encoding->name);
+		sc_err_next(err, "%s", encoding->hint);
+		return SC_E_CONFIG;
+	} else {
 		sc_bytes_put(text, raw.data, raw.len);
-	} else if (!encoding->unit_bytes) {
-		return sc_textfile_error(file, err, SC_E_CONFIG, "it is %s", encoding->name);
-	} else if (sc_encoding_transcode(encoding, raw, text) < raw.len) {
-		file->line = sc_textfile_line_at(file, text->len);
-		return sc_textfile_error(file, err, SC_E_CONFIG, "invalid %s", encoding->name);
 	}
 	normalize(text);
 	nul = memchr(text->data, 0, text->len);
@@ -95,10 +104,10 @@ int sc_textfile_init(struct sc_textfile *file, struct sc_span text, const char *
 	if (sc_bytes_reserve(&file->text, room) < 0)
 		return sc_err_nomem(err, "cannot read");
 	rc = decode(file, text, err);
-	if (rc < 0) {
+	if (rc < 0 && err && !err->next[0])
 		sc_err_next(err, SAVE_HINT);
+	if (rc < 0)
 		sc_textfile_done(file);
-	}
 	return rc;
 }
 

@@ -36,6 +36,33 @@ teardown() { sc_teardown; }
 	[[ $output == '[1,{"a":1}]' ]]
 }
 
+@test "UTF-16 and UTF-32 need a byte order mark, and the advised command converts a file without one" {
+	printf 'a,b\r\n1,é😀\r\n' >rows
+	echo '{"properties":{"a":{"type":"string"}}}' >schema
+	for encoding in UTF-{16,32}{LE,BE}; do
+		for file in rows schema; do
+			iconv -f UTF-8 -t "$encoding" $file >unmarked.$file
+			printf '\xef\xbb\xbf' | cat - $file | iconv -f UTF-8 -t "$encoding" >marked.$file
+		done
+		[[ $(sc-sql marked.rows 'FROM log') == '{"a":1,"b":"é😀"}' ]]
+		sc-log create "$encoding" --schema marked.schema
+
+		advice="convert it with \`iconv -f $encoding -t UTF-8\`"
+		run -65 sc-sql unmarked.rows 'FROM log'
+		[[ $output == *"it is $encoding; $advice"* ]]
+		iconv -f "$encoding" -t UTF-8 unmarked.rows | cmp - rows
+		run -78 sc-log create new --schema unmarked.schema
+		[[ $output == *"it is $encoding; $advice"* && ! -e new ]]
+	done
+}
+
+@test "UTF-16 keeps its byte order and its surrogate pairs beyond the first megabyte" {
+	{ printf '\xef\xbb\xbfa,b\n' && yes '😀😀😀,x' | head -n 200000; } | iconv -f UTF-8 -t UTF-16BE >large.csv
+	[[ $(sc-sql large.csv 'SELECT a, count(*) AS n FROM log GROUP BY a') == '{"a":"😀😀😀","n":200000}' ]]
+	run -65 sc-sql <(head -c -9 large.csv) 'FROM log'
+	[[ $output == *'ends inside a character'* ]]
+}
+
 @test "a certificate in UTF-16 is refused by name" {
 	run -78 sc-serve --listen 127.0.0.1:0 --tls-cert wide --tls-key wide t
 	[[ $output == *"'wide'"*'it is UTF-16'* ]]

@@ -58,6 +58,8 @@ create_bare_root() {
 
 	mkdir -p root/{bin,etc,lib64,proc,dev,tmp,home,opt}
 	cp "$SC_INTEROP/glibc-$arch"/*/sysroot/lib64/{ld-linux*,lib{c,m,dl,rt,pthread,resolv}.so.*} root/lib64/
+	mkdir -p root/usr/lib64/gconv # the distributions' smallest package of glibc has these
+	cp "$SC_INTEROP/glibc-$arch"/*/sysroot/usr/lib64/gconv/{UTF-{16,32}.so,gconv-modules} root/usr/lib64/gconv/
 	ln -s lib64 root/lib
 	cp "$debian/bin/busybox" root/bin/
 	for applet in sh cat cmp find grep id ln mkdir sed sleep tar wc; do

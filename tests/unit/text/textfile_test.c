@@ -11,8 +11,6 @@ TEST(every_encoding_gives_the_same_value)
 		SC_SPAN("\r \t\r xy\xc2\xa0\r\r"),
 		SC_SPAN("\xff\xfex\0y\0\r\0\n\0"),
 		SC_SPAN("\xfe\xff\0x\0y"),
-		SC_SPAN("x\0y\0"),
-		SC_SPAN("\0x\0y"),
 		SC_SPAN("\xff\xfe\0\0x\0\0\0y\0\0\0"),
 	};
 	struct sc_textfile file;
