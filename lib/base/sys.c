@@ -5,6 +5,7 @@
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sysexits.h>
 #include <unistd.h>
 
 #include "base/bytes.h"
@@ -182,12 +183,13 @@ int sc_array_grow(void *items_ptr, size_t *cap, size_t count, size_t item_size)
 
 void sc_sys_expect(bool holds, const char *condition, const char *file, int line)
 {
-#ifdef SC_TEST_HOOKS
+#ifdef SC_LIBSC
+	(void)holds, (void)condition, (void)file, (void)line;
+#else
 	if (holds)
 		return;
-	fprintf(stderr, "%s:%d: expected %s\n", file, line, condition);
-	__builtin_trap();
-#else
-	(void)holds, (void)condition, (void)file, (void)line;
+	fprintf(stderr, "%s: internal error: %s:%d: expected %s; please report this\n",
+		program_invocation_short_name, file, line, condition);
+	_exit(EX_SOFTWARE);
 #endif
 }

@@ -22,7 +22,7 @@ void *sc_malloc(size_t size);
 void *sc_calloc(size_t count, size_t size);
 void *sc_realloc(void *old, size_t size);
 
-/* Aborts unless CONDITION holds, except in installed builds. For rules that only our own code can break. */
+/* For rules that only our own code can break. Exits with 70 unless CONDITION holds, except in libsc, which never exits. */
 #define SC_EXPECT(condition) sc_sys_expect(condition, #condition, __FILE__, __LINE__)
 void sc_sys_expect(bool holds, const char *condition, const char *file, int line);
 

@@ -30,10 +30,16 @@ HOOK_SOURCES := lib/archive/format/pages_size.c lib/base/clock.c lib/base/sys.c 
 HOOKLESS := $(HOOK_SOURCES:%.c=$(OUT)/obj/install/%.o)
 $(call objects_of,$(HOOK_SOURCES)): ALL_CFLAGS += -DSC_TEST_HOOKS
 
+define compile_hookless
+@mkdir -p $(@D)
+$(call say,CC,$< (no test hooks))
+$(Q)$(CC) $(ALL_CFLAGS) $(PIC) $(1) $(DEPFLAGS) -c -o $@ $<
+endef
 $(HOOKLESS): $(OUT)/obj/install/%.o: %.c lib/sc/libsc.mk $(OUT)/used/compile | $(RECORDS)
-	@mkdir -p $(@D)
-	$(call say,CC,$< (no test hooks))
-	$(Q)$(CC) $(ALL_CFLAGS) $(PIC) $(DEPFLAGS) -c -o $@ $<
+	$(compile_hookless)
+# libsc has its own copy of this, in which a failed expectation does not exit.
+$(OUT)/obj/install/libsc-sys.o: lib/base/sys.c lib/sc/libsc.mk $(OUT)/used/compile | $(RECORDS)
+	$(call compile_hookless,-DSC_LIBSC)
 
 $(foreach p,$(PROGRAMS),$(eval $(call program_rule,$(OUT)/install/bin/$(p),bin/$(p),-Xlinker --gc-sections)))
 $(INSTALL_PROGRAMS): $(HOOKLESS)
@@ -48,7 +54,7 @@ $(PART)-loader.o: ROOTS = sc_api_load_bucket
 # Discarded code leaves its undefined symbols behind, and these would add dependencies to libsc.so.
 LEFTOVERS := --wildcard --strip-unneeded-symbol='XML_*' --strip-unneeded-symbol=__tls_get_addr
 # The hookless objects of other modules would bring in code that is not position-independent.
-LIBSC_HOOKLESS := $(filter $(OUT)/obj/install/lib/base/%,$(HOOKLESS))
+LIBSC_HOOKLESS := $(OUT)/obj/install/lib/base/clock.o $(OUT)/obj/install/libsc-sys.o
 $(PART)-bucket.o: $(OUT)/obj/install/lib/store/decay.o
 $(PART)-core.o $(PART)-bucket.o $(PART)-loader.o: $(LIBSC_HOOKLESS) $(LIBRARY) lib/sc/libsc.map
 	$(call say,LD,$@)

@@ -21,6 +21,15 @@ setup() {
 
 teardown() { sc_teardown; }
 
+@test "a failed expectation ends an installed program with status 70" {
+	printf '#include "base/sys.h"\nint main(int count, char **args) { SC_EXPECT(count == 1); return !args; }\n' >expect.c
+	cc -I"$SC_ROOT/lib" -o expect expect.c "$SC_BUILD/obj/install/lib/base/sys.o"
+	./expect
+	run -70 ./expect more
+	[[ $output == 'expect: internal error: expect.c:2: expected count == 1; '* ]]
+	grep -qF 'expected %s; please report' "$prefix/bin/sc-log"
+}
+
 # example NAME: build ./NAME with the shared library.
 example() { cc -std=c99 "${strict[@]}" -o "$1" "$examples/$1.c" "${shared[@]}"; }
 
