@@ -329,6 +329,29 @@ int sc_seal_begin(struct sc_seal *seal, struct sc_kv_txn **ret_txn, struct sc_st
 	return rc;
 }
 
+int sc_seal_replace(struct sc_seal *seal, sc_seal_sources_exist *exist, const void *sources,
+		    size_t count, const struct sc_sealed *sealed, struct sc_err *err)
+{
+	struct sc_kv_txn *txn = NULL;
+	struct sc_state state;
+	int rc = sc_seal_begin(seal, &txn, &state, err), there;
+
+	if (rc < 0)
+		return rc;
+	there = exist(txn, sources, count, err);
+	if (there != 1) {
+		/* a rebuild may have found the new one, and taken it */
+		rc = there < 0 ? there : sc_seal_file_known(txn, sealed, err);
+		if (rc == 0)
+			rc = sc_tier_remove(seal->log, sealed->first, sealed->last, err);
+		sc_index_abort(seal->log, &txn);
+		return rc;
+	}
+	rc = sc_seal_file_record(txn, &state, sealed, err);
+	rc = sc_seal_end(seal, &txn, &state, rc, err);
+	return rc < 0 ? rc : 1;
+}
+
 int sc_seal_end(struct sc_seal *seal, struct sc_kv_txn **txn, const struct sc_state *state, int rc,
 		struct sc_err *err)
 {

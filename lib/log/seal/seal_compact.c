@@ -111,38 +111,14 @@ static int write_segment(struct sc_seal *seal, const struct sc_seal_options *o,
 }
 
 /* Are they all there still? 1, 0. */
-static int still_there(struct sc_kv_txn *txn, const struct sc_sealed *items, size_t count,
-		       struct sc_err *err)
+static int still_there(struct sc_kv_txn *txn, const void *sources, size_t count, struct sc_err *err)
 {
+	const struct sc_sealed *items = sources;
 	int rc = 1;
 
 	for (size_t i = 0; rc == 1 && i < count; i++)
 		rc = sc_seal_file_known(txn, &items[i], err);
 	return rc;
-}
-
-/* The transaction: the new one instead of the others. 1; 0: one of them went. */
-static int record(struct sc_seal *seal, const struct sc_sealed *items, size_t count,
-		  const struct sc_sealed *sealed, struct sc_err *err)
-{
-	struct sc_kv_txn *txn = NULL;
-	struct sc_state state;
-	int rc = sc_seal_begin(seal, &txn, &state, err), there;
-
-	if (rc < 0)
-		return rc;
-	there = still_there(txn, items, count, err);
-	if (there != 1) {
-		/* a rebuild may have found the new one, and taken it */
-		rc = there < 0 ? there : sc_seal_file_known(txn, sealed, err);
-		if (rc == 0)
-			rc = sc_tier_remove(seal->log, sealed->first, sealed->last, err);
-		sc_index_abort(seal->log, &txn);
-		return rc;
-	}
-	rc = sc_seal_file_record(txn, &state, sealed, err);
-	rc = sc_seal_end(seal, &txn, &state, rc, err);
-	return rc < 0 ? rc : 1;
 }
 
 /* 1; 0: stop here. Errors as write_segment. */
@@ -165,7 +141,7 @@ static int compact(struct sc_seal *seal, const struct sc_seal_options *o,
 	}
 	rc = write_segment(seal, o, items, count, &sealed, ret_at, err);
 	if (rc == 1)
-		rc = record(seal, items, count, &sealed, err);
+		rc = sc_seal_replace(seal, still_there, items, count, &sealed, err);
 	if (rc != 1)
 		return rc;
 	for (size_t i = 0; rc >= 0 && i < count; i++)

@@ -27,6 +27,10 @@ void sc_seal_step_done(const struct sc_seal_options *o, enum sc_seal_act act,
 /* sc_index_begin, timed: appends wait from here until sc_seal_end. */
 int sc_seal_begin(struct sc_seal *seal, struct sc_kv_txn **ret_txn, struct sc_state *ret_state,
 		  struct sc_err *err);
+typedef int sc_seal_sources_exist(struct sc_kv_txn *txn, const void *sources, size_t count, struct sc_err *err);
+/* One transaction that indexes SEALED in place of its SOURCES. 1; 0: they went, and no rebuild has indexed it. */
+int sc_seal_replace(struct sc_seal *seal, sc_seal_sources_exist *exist, const void *sources, size_t count,
+		    const struct sc_sealed *sealed, struct sc_err *err);
 /* Commits if RC is 0, else aborts and returns RC. */
 int sc_seal_end(struct sc_seal *seal, struct sc_kv_txn **txn, const struct sc_state *state, int rc,
 		struct sc_err *err);

@@ -234,9 +234,10 @@ static int take_checkpoint(struct sc_log *log, uint64_t next, struct sc_bytes *o
 }
 
 /* The journals are still there as they were? 1, 0. */
-static int still_there(struct sc_kv_txn *txn, const struct journal *items, size_t count,
-		       struct sc_err *err)
+static int still_there(struct sc_kv_txn *txn, const void *sources, size_t count, struct sc_err *err)
 {
+	const struct journal *items = sources;
+
 	for (size_t i = 0; i < count; i++) {
 		struct sc_span value;
 		int rc = sc_kv_get(txn, SC_T_JOURNALS, sc_u64_key(&items[i].name), &value, err);
@@ -245,30 +246,6 @@ static int still_there(struct sc_kv_txn *txn, const struct journal *items, size_
 			return rc;
 	}
 	return 1;
-}
-
-/* The transaction: the segment instead of its journals. 1; 0: they went, or a rebuild was
- * faster. */
-static int record(struct sc_seal *seal, const struct journal *items, size_t count,
-		  const struct sc_sealed *sealed, struct sc_err *err)
-{
-	struct sc_kv_txn *txn = NULL;
-	struct sc_state state;
-	int rc = sc_seal_begin(seal, &txn, &state, err), there;
-
-	if (rc < 0)
-		return rc;
-	there = still_there(txn, items, count, err);
-	if (there != 1) {
-		rc = there < 0 ? there : sc_seal_file_known(txn, sealed, err);
-		if (rc == 0)
-			rc = sc_tier_remove(seal->log, sealed->first, sealed->last, err);
-		sc_index_abort(seal->log, &txn);
-		return rc;
-	}
-	rc = sc_seal_file_record(txn, &state, sealed, err);
-	rc = sc_seal_end(seal, &txn, &state, rc, err);
-	return rc < 0 ? rc : 1;
 }
 
 /* The schema of the first journal that has rows: no journal has rows of two. */
@@ -381,7 +358,7 @@ static int seal_group(struct sc_seal *seal, const struct sc_seal_options *o, con
 	if (rc == SC_E_NOLOG)
 		return sc_log_gone(seal->log, err); /* or trimmed: the next run sees what is left */
 	if (rc == 1)
-		rc = record(seal, items, count, &sealed, err);
+		rc = sc_seal_replace(seal, still_there, items, count, &sealed, err);
 	if (rc != 1)
 		return rc;
 	for (size_t i = 0; rc >= 0 && i < count; i++)
