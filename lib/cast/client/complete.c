@@ -1,5 +1,34 @@
-/* cast/client/complete.c: whether a subscription that has stopped got what was asked for. */
+/* cast/client/complete.c: how far a subscription has come, and whether it got what was asked for. */
+#include <sys/param.h>
+
 #include "cast/client/subscription_internal.h"
+
+/* An idle consumer has also finished the rows that were filtered out or never existed. */
+uint64_t sc_subscription_first_unfinished(void *arg)
+{
+	struct subscription *s = arg;
+	bool has_finished_all;
+	uint64_t next;
+
+	if (!s->unfinished)
+		return sc_session_resume(s->session);
+	has_finished_all = !s->pipe.err.code && sc_sink_idle(s->pipe.sink) &&
+			   !sc_sink_has_lost(s->pipe.sink) && !sc_delivery_holds(s->delivery);
+	next = has_finished_all ? sc_session_resume(s->session)
+				: sc_delivery_finished(s->delivery) + 1;
+	s->unfinished = MAX(s->unfinished, next);
+	return s->unfinished;
+}
+
+/* Where another run would have to start if this one ended now. It would discard a scan's rows. */
+uint64_t sc_subscription_restart_offset(void *arg)
+{
+	struct subscription *s = arg;
+
+	return sc_delivery_holds(s->delivery) && (!s->pipe.backlog || s->pipe.signo)
+		       ? sc_subscription_first_unfinished(s)
+		       : MAX(sc_session_resume(s->session), s->window.end);
+}
 
 int sc_subscription_check_complete(struct subscription *s, struct sc_err *err)
 {

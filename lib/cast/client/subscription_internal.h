@@ -55,7 +55,10 @@ struct subscription {
 	} missed;
 };
 
-/* complete.c: after it has stopped by itself, without an error. */
+/* complete.c. ARG is the subscription. */
+uint64_t sc_subscription_first_unfinished(void *arg);
+uint64_t sc_subscription_restart_offset(void *arg);
+/* After it has stopped by itself, without an error. */
 int sc_subscription_check_complete(struct subscription *s, struct sc_err *err);
 
 /* outages.c, in the order of their calls. ARG is the subscription. */
