@@ -81,6 +81,8 @@ void sc_session_start_at(struct sc_session *session, uint64_t offset);
 void sc_session_reread(struct sc_session *session, uint64_t from, uint64_t end);
 /* Stop below END, unless an end is already set. */
 void sc_session_end_at(struct sc_session *session, uint64_t end);
+/* OFFSET is that of the first row at or after until_us, so rows no longer need their times. */
+void sc_session_until_offset(struct sc_session *session, uint64_t offset);
 
 /* The target for the next connection: the given one with the offset to resume at. */
 int sc_session_target(struct sc_session *session, struct sc_bytes *out, struct sc_err *err);

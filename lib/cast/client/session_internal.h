@@ -22,6 +22,7 @@ struct sc_session {
 	struct sc_data_order order;
 	bool has_end;
 	uint64_t end; /* until_end: stop below this */
+	uint64_t until_offset; /* of the first row at or after until_us; 0: not known */
 	bool has_gap;
 	struct sc_gap gap;
 	unsigned slow; /* times dropped as too slow since the last progress */

@@ -22,7 +22,7 @@ enum phase {
 	VERIFIED,  /* that connection is being closed */
 	CATCH_UP,  /* until a connection is accepted, a refusal needs no further inquiry */
 	REJOIN,    /* as RECONNECT; then CATCH_UP */
-	LOOK_BACK, /* being closed; then VERIFY_ID looks up the window of --unique */
+	LOOK_BACK, /* being closed; then VERIFY_ID looks up the window of --unique, or --until */
 };
 
 struct subscription {
