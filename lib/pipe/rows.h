@@ -20,6 +20,7 @@ struct sc_data {
 	int64_t ts_us;
 	struct sc_span msg;      /* any JSON value, trimmed */
 	bool is_line;            /* the frame is [offset,msg], compact around msg and without newlines: a line as it stands */
+	bool is_stored;          /* msg came in a block, which has a checksum, and was not scanned */
 	bool newlines;           /* msg holds LF or CR between its tokens: sc_json_put_line */
 };
 
@@ -39,6 +40,8 @@ struct sc_rows_options {
 int sc_rows_new(const struct sc_rows_options *options, struct sc_rows **ret_rows,
 		struct sc_err *err);
 void sc_rows_free(struct sc_rows *rows);
+/* Whether a row needs no time, and becomes at most one line. */
+bool sc_rows_take_runs(const struct sc_rows *rows);
 /* Whether every row becomes its own [offset,msg] line. */
 bool sc_rows_unchanged(const struct sc_rows *rows);
 /* For a stream with a schema, before its first row: in keys of `unique`, null members count as absent. */

@@ -66,10 +66,20 @@ agree() { # ARGUMENT...
 	agree --from 1 --contiguous -c cursor
 	agree --from 12500 --payload
 	agree --from 1 --where '.n == 3' -c cursor
+	agree --from 1 --where '.n == 3' --payload --count 700 -c cursor
 	agree --from 1 --latest .n
 	agree --from 6000 --exec-rows 2000 --exec cat -c cursor
 	agree --from 1085 --exec '! grep "^.11..,"' -c cursor
 	agree --from 1 --max-message 100k
+}
+
+@test "a condition that fails inside a block stops at that row" {
+	{ seq 3000 && echo '"x"' && seq 3000; } | sed 's/.*/{"n":&}/' | sc-log append -q --create t
+	serve server t
+	agree --from 1 --where '.n - 1 > 0' --payload -c cursor
+	[[ $(tail -n 3 blocks | xargs) == '{n:3000} status 65 3000' ]]
+	run -65 --separate-stderr sc-sub "$url/t" --from 1 --where '.n - 1 > 0' --json
+	jq -es '.[-1] | .offset == 3001 and .resume == 3002' <<<"$stderr"
 }
 
 @test "a protocol with times has blocks too, unless the subscriber needs the times" {

@@ -30,17 +30,20 @@ static void deliver(struct sc_client_blocks *b, struct sc_span lines)
 	while (lines.len && wants_rows(b)) {
 		uint64_t limit = sc_delivery_run_limit(b->delivery);
 		struct sc_run run = { .rows = 0 };
+		int rc;
 
 		if (limit)
-			run = sc_session_run(b->session, lines, limit);
+			run = sc_session_find_run(b->session, lines, limit);
+		rc = run.rows ? sc_delivery_put_run(b->delivery, &run, &err) : 0;
 		if (!run.rows) {
 			b->rows++;
 			b->line(b->pipe, sc_span_split(&lines, '\n'));
 			continue;
 		}
+		sc_session_take_run(b->session, &run);
 		b->rows += run.rows;
 		lines = sc_span_skip(lines, run.lines.len);
-		if (sc_delivery_put_run(b->delivery, &run, &err) < 0) {
+		if (rc < 0) {
 			sc_pipe_give_up(b->pipe, &err);
 			return;
 		}

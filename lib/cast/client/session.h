@@ -91,10 +91,11 @@ void sc_session_connected(struct sc_session *session);
 int sc_session_message(struct sc_session *session, struct sc_span message, bool binary,
 		       enum sc_session_step *ret_step, struct sc_data *ret_row, struct sc_err *err);
 /*
- * Takes those leading LINES of a block, at most MAX_ROWS, that are wanted and follow the last row without
+ * Finds those leading LINES of a block, at most MAX_ROWS, that are wanted and follow the last row without
  * a gap. Their JSON is not checked. If there are none, the first line goes to sc_session_line.
  */
-struct sc_run sc_session_run(struct sc_session *session, struct sc_span lines, uint64_t max_rows);
+struct sc_run sc_session_find_run(const struct sc_session *session, struct sc_span lines, uint64_t max_rows);
+void sc_session_take_run(struct sc_session *session, const struct sc_run *run);
 /* As sc_session_message, for a line of a block, which has no time in any protocol. */
 int sc_session_line(struct sc_session *session, struct sc_span line, enum sc_session_step *ret_step,
 		    struct sc_data *ret_row, struct sc_err *err);

@@ -164,6 +164,7 @@ int sc_data_parse(struct sc_data_order *order, struct sc_span frame, struct sc_d
 	ret_data->has_ts = d.has_ts;
 	ret_data->ts_us = d.ts_us;
 	ret_data->is_line = d.is_line && value.text.len == d.msg.len && !value.newlines;
+	ret_data->is_stored = false;
 	ret_data->newlines = value.newlines;
 	ret_data->msg = value.text;
 	return 0;
