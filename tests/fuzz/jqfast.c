@@ -29,13 +29,14 @@ static bool runs_on_fast_path(const char *source, struct sc_span row)
 	bool accepted;
 
 	sc_jq_run_init(&run);
-	accepted = !sc_fast_parse(&program, source) && sc_fast_run(&fast, program.root, row, &run);
+	accepted = !sc_fast_parse(&program, source) && sc_fast_run(&fast, &program, row, &run);
 	if (!accepted && program.root && calls_are_cheap(&program)) {
 		sc_fast_find_needs(&program);
 		fast.calls = sc_fast_calls_new(&program, false);
 		accepted = sc_fast_test(&fast, &program, row) != SC_JQ_UNDECIDED;
 	}
 	sc_fast_done(&fast);
+	sc_fast_program_done(&program);
 	sc_jq_run_done(&run);
 	return accepted;
 }
