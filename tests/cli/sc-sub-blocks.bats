@@ -42,10 +42,11 @@ replay() { # NAME ARGUMENT...: saves the output, the status, the gaps and the cu
 	local status=0
 
 	rm -f cursor
-	sc-sub "$url/t" --json --until-end "${@:2}" >"$1" 2>events || status=$?
+	sc-sub "$url/t" -q --events 4 --until-end "${@:2}" >"$1" 4>events || status=$?
 	{
 		echo "status $status"
-		jq -c 'select(.event == "gap") | [.first, .last]' events
+		# A run whose command fails has read ahead by any amount.
+		[[ $status -ne 0 ]] || jq -c 'select(.event == "gap") | [.first, .last]' events
 		[[ ! -e cursor ]] || cat cursor
 	} >>"$1"
 }
@@ -78,8 +79,7 @@ agree() { # ARGUMENT...
 	serve server t
 	agree --from 1 --where '.n - 1 > 0' --payload -c cursor
 	[[ $(tail -n 3 blocks | xargs) == '{n:3000} status 65 3000' ]]
-	run -65 --separate-stderr sc-sub "$url/t" --from 1 --where '.n - 1 > 0' --json
-	jq -es '.[-1] | .offset == 3001 and .resume == 3002' <<<"$stderr"
+	sc-sub "$url/t" --from 1 --where '.n - 1 > 0' --json 2>&1 >/dev/null | jq -e '.offset == 3001 and .undelivered == 1'
 }
 
 @test "a protocol with times has blocks too, unless the subscriber needs the times" {

@@ -33,15 +33,14 @@ relay() {
 # The queries of the requests, without their values.
 queries() { sed -E 's/.*\?([^ ]*) .*/\1/; s/=[0-9]+//g' "$1.requests" | xargs; }
 
-replay() { # NAME ARGUMENT...: saves the rows, the status, the gaps and the cursor
+replay() { # NAME ARGUMENT...: saves the rows, the status, the events and the cursor
 	local status=0
 
 	rm -f cursor
-	sc-sub --json "${@:2}" >"$1" 2>events || status=$?
+	sc-sub -q --events 4 "${@:2}" >"$1" 4>events || status=$?
 	{
 		echo "status $status"
-		jq -c 'select(.event != "connected" and .event != "disconnected") | [.event, .first, .last]' events
-		grep -c '"connected"' events
+		jq -c '[.event, .first, .last]' events
 		[[ ! -e cursor ]] || cat cursor
 	} >>"$1"
 }
