@@ -33,6 +33,7 @@ from books import bench_books
 from local_segments import bench_local_segments
 from merge import bench_merge
 from messages import bench_messages
+from options import bench_options
 from outages import bench_outages
 from peer_programs import free_port, unpacked, wait_for, why_missing
 from pipeline import pipeline_benches
@@ -565,6 +566,7 @@ BENCHES = {"fanout": bench_fanout, "lagging": bench_lagging, "bulk": bench_bulk,
            "standby": lambda b: bench_standby(b, record, missing),
            "books": lambda b: bench_books(b, record),
            "local_segments": lambda b: bench_local_segments(b, record),
+           "options": lambda b: bench_options(b, record, missing),
            "search": lambda b: bench_search(b, record, missing),
            "questions": lambda b: bench_questions(b, record),
            "merge": lambda b: bench_merge(b, record),
@@ -577,8 +579,8 @@ BENCHES = {"fanout": bench_fanout, "lagging": bench_lagging, "bulk": bench_bulk,
            "arrow": lambda b: bench_arrow(b, record, missing),
            **pipeline_benches(record, missing)}
 # These take about 38 minutes on two 2 GHz cores.
-DEFAULT_GROUPS = ("capture", "split", "standby", "append", "bulk", "durable", "transfer", "search", "s3_replay", "fill",
-                  "outages", "channels", "questions", "streams", "feed_latency", "reconnect")
+DEFAULT_GROUPS = ("capture", "split", "standby", "append", "bulk", "durable", "transfer", "options", "search", "s3_replay",
+                  "fill", "outages", "channels", "questions", "streams", "feed_latency", "reconnect")
 
 
 def main():

@@ -8,6 +8,7 @@
 #     seaweedfs    the S3 server of the cluster group, shared with the tests
 #     mosquitto    the MQTT broker
 #     ripgrep      the peer of a search
+#     jq           jq 1.8, shared with the tests
 #     lwspair      peers/lwspair.c over libwebsockets: a bare ping-pong
 #     wsmsg        the published Python server, pinned as for the tests
 #     python       streamcast's Python client, shared with the tests
@@ -92,9 +93,10 @@ peer redis 1 debian redis redis-server redis-tools
 peer nats 1 debian nats nats-server
 peer jetstream 1 unpack_jetstream
 peer kafka "$(cat "$here/peers/kafka-jars.txt")" "$here/../interop/fetch-jars.sh" "$here/peers/kafka-jars.txt" "$out/kafka"
-rm -f "$out"/{durable,python,seaweedfs}.stamp # the tests' set-up has its own stamps
+rm -f "$out"/{durable,jq,python,seaweedfs}.stamp # the tests' set-up has its own stamps
 peer python 1 "$here/../interop/setup.sh" python
 peer durable 1 "$here/../interop/setup.sh" durable
+peer jq 1 "$here/../interop/setup.sh" jq
 peer rclone 1 "$here/../interop/setup.sh" rclone
 peer seaweedfs 1 "$here/../interop/setup.sh" seaweedfs
 peer mosquitto 1 debian mosquitto mosquitto
