@@ -42,6 +42,7 @@ struct sc_session_options {
 	int64_t until_us;
 	bool whole_history;      /* an explicit "earliest" includes the archive, as a fallback does */
 	bool contiguous;         /* a gap in the offsets is an error */
+	bool has_cursor;         /* a later run continues after the last row */
 	unsigned rounds;         /* catch up so many times in a row; 0 = not at all */
 	uint64_t (*restart_offset)(void *arg); /* for errors, in place of sc_session_resume; may be NULL */
 	/* Called for each greeting before it takes effect; an error rejects it. May be NULL. */
