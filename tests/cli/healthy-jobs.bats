@@ -119,7 +119,7 @@ poll() { # RESPONSE
 	serve server t
 	every_reader '{"type":"trade","price":1} {"type":"halt"}' -p --from 1 --where '.price < 5 or .type == "halt"'
 	healthy '[1,"trade"] [2,"halt"]' sc-sub -q "$url/t" --until-end --from 1 --filter 'select(.retries < 3) | .type'
-	healthy '[2,{"type":"halt"}]' sc-log tail -q t --where '.price < 1'
+	healthy '[2,{"type":"halt"}]' sc-log tail -q t -n +1 --where '.price < 1'
 	healthy '"halt" "trade"' shell "sc-catchup -q t -p --latest '.price < 5' --unique '[.type, .price < 5]' | jq .type"
 	healthy '1 null 9' shell 'sc-catchup -q t --time-from .sent_us -p | jq .price'
 	healthy '"trade" "halt"' sc-capture -q --source-cmd 'sc-log read t -p' --count 2 --map 'select(.retries < 3) | .type'

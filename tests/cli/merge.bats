@@ -49,7 +49,8 @@ rows() {
 	run -0 sc-catchup "$odd/a" --names
 	[[ $output == $'["q\\"\\\\\\n\xef\xbf\xbd/a",1,7]' ]]
 	put a <<<'1 0 7'
-	[[ $(rows sc-catchup a ./a/ a) == 'a1 ./a/1 a1' ]]
+	put b <<<'1 0 7'
+	[[ $(rows sc-catchup a ./b/) == 'a1 ./b/1' ]]
 }
 
 @test "a merge raises the soft limit on open files" {

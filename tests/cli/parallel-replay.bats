@@ -45,7 +45,7 @@ agree() { # ARGUMENT...
 	agree --contiguous --from 4600 --where '.data.e == 1'
 	agree --where '.data.e? == 1' --to 12345
 	agree --where '.data.e? == 1' --to 12345 -c cursor
-	agree --where '.data.e? == 2' --last 9000 --times
+	agree --where '.data.e? == 2' --last 9000 --times -c cursor
 	agree --where '.data.e? > 0' --from 9000 --unique .n --unique-within 30m
 	agree --where '.n < 15000' --latest .data.e
 	agree --where '.data.e == 1' -c cursor
@@ -110,8 +110,9 @@ agree() { # ARGUMENT...
 	local logs=()
 
 	for i in {1..7}; do
-		cp -a sealed/t "sealed/t$i"
-		cp -a journal/t "journal/t$i"
+		sc-log append -q --create --mirror --sparse "journal/t$i" <rows
+		cp -a "journal/t$i" sealed/
+		sc-seal -q --force "sealed/t$i"
 		logs+=("t$i")
 	done
 	agree "${logs[@]}" --where '.data.e? == 3'

@@ -42,16 +42,19 @@ situations() {
 		catchup sub;aged;--since 2020-01-02;79;always;use --since 2020-01-02T00:00:00.000001Z
 		catchup sub;aged;--since 2020-01-02 --from earliest;0 3;never;
 		ranged;aged;--since '2020-01-02 00:00:01';0 3;never;
-		all;prices;--last 4 -w '.p < 100';0 2 3 4;loud;missing or mistyped*tonumber[?]
-		all;prices;--last 4 -w '(.p | tonumber?) < 100';0 3 4;never;
-		all;prices;--last 4 -w '.q > 100';0;never;
+		ranged;prices;--from 1 -w '.p < 100';0 2 3 4;loud;missing or mistyped*tonumber[?]
+		ranged;prices;--from 1 -w '(.p | tonumber?) < 100';0 3 4;never;
+		ranged;prices;--from 1 -w '.q > 100';0;never;
+		tail;prices;-n +1 -w '.p < 100';0 2 3 4;loud;missing or mistyped*tonumber[?]
+		tail;prices;-n +1 -w '(.p | tonumber?) < 100';0 3 4;never;
+		tail;prices;-n +1 -w '.q > 100';0;never;
 		catchup sub;prices;--last 4 --unique '.p < 100' --unique-within 9d;0 1 2;loud;missing or mistyped
 		catchup sub;prices;--last 4 --latest '.p < 100';0 1 4;loud;missing or mistyped
-		all;prices;--last 1 -w '.p = 1';78;always;has an assignment
-		all;prices;--last 1 -w '.p == 101';0;terminal;searched only the last 1 row*--reverse --count 1 --where
-		ranged;prices;--last 2 --to 2;0;range;--last counts from the end*--reverse --count 2 --to 2
-		ranged;prices;--last 2 --until 2020-01-04;0 3;range;--last counts from the end*--count 2 --until 2020-01-04
-		ranged;prices;--last 2 --to 4;0 3 4;never;
+		ranged;prices;-w '.p = 1';78;always;has an assignment
+		tail;prices;-n +1 -w '.p = 1';78;always;has an assignment
+		all;prices;--last 1 -w '.p == 101';64;always;before or after --where*--filter*--reverse --count 1 --where
+		ranged;prices;--last 2 --to 2;64;always;before or after --to*--reverse --count 2 --to 2
+		ranged;prices;--last 2 --until 2020-01-04;64;always;before or after --until*--count 2 --until 2020-01-04
 		ranged;prices;--since '2020-01-03 14:30' --until 14:35;0 4;terminal;means today*2020-01-03T14:30:00Z to *T14:35:00Z
 		ranged;prices;--since 2020-01-04 --until 5m;0 4;terminal;counts from now
 		ranged;prices;--since 2020-01-04 --until today;0 4;never;
@@ -117,7 +120,7 @@ check_reader() {
 
 @test "the advised --reverse prints the last rows before the end" {
 	for end in --to=3 --until=2020-01-04; do
-		run -0 --separate-stderr sc-catchup prices --last 2 "$end" --where '.p > 0'
+		run -64 --separate-stderr sc-catchup prices --last 2 "$end" --where '.p > 0'
 		[[ "$(eval "${stderr#*run: }")" == $'[3,{"p":99}]\n[1,{"p":101}]' ]]
 	done
 }
@@ -135,8 +138,6 @@ check_reader() {
 	[[ -f ${SC_DUCKDB:-} ]] || skip "needs DuckDB"
 	run -79 sc-sql -q aged --archive none --since 2020-01-02 'FROM log'
 	[[ $output == *'--from earliest'* ]]
-	run -0 script -qec "sc-sql prices --last 2 --to 2 'FROM log'" /dev/null </dev/null
-	[[ $output == *'--last counts from the end'* ]]
 	run -0 script -qec "sc-sql prices --since 'yesterday 14:30' --until 14:35 'FROM log'" /dev/null </dev/null
 	[[ $output == *'means today'*'no rows in that range'* ]]
 }

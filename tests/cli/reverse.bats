@@ -122,14 +122,3 @@ stops_at_middle() {
 	done
 	[[ ! -e c ]]
 }
-
-@test "at a terminal, a filtered tail gives the command that finds the last matches" {
-	on_terminal() { script -qefc "$1" /dev/null </dev/null | tr -d '\r'; }
-	export TERM=dumb
-	printf '{"s":"%s"}\n' btc btc btc eth eth | sc-log append -q --create t
-	run -0 on_terminal "sc-log tail -n 2 t -w '.s == \"btc\"'"
-	[[ $output == *'searched only the last 2 rows'* ]]
-	equal "$(eval "${output#*run: }")" $'[3,{"s":"btc"}]\n[2,{"s":"btc"}]'
-	run -0 on_terminal "sc-log tail -n 2 t -w .s; sc-log tail -n 5 t -w .x; sc-log tail -n 2 t -w .x 2>notices"
-	[[ $output != *searched* && ! -s notices ]]
-}

@@ -45,7 +45,12 @@ def selection(rng: random.Random, offsets: list[int]) -> list[str]:
     ends = [[], ["--to", str(offsets[high] + rng.randrange(2))], ["--until", until]]
     filters = [[], ["--where", ".k == 7"], ["--where", f".n <= {low + 5}"], ["--where", "[.k, 1] | add < 9"]]
     forms = [[], ["--times"], ["--payload"], ["--names"]]
-    return [word for choices in (starts, ends, filters, forms) for word in rng.choice(choices)]
+    start, end, condition, form = (rng.choice(choices) for choices in (starts, ends, filters, forms))
+    if "--last" in start and end:  # --last excludes an end and --where
+        start = ["--from", str(offsets[low])]
+    elif "--last" in start and condition:
+        condition = ["--filter", condition[1]]
+    return [*start, *end, *condition, *form]
 
 
 def replay(*arguments: str) -> tuple[int, list[bytes], list[tuple[int, int]]]:

@@ -141,9 +141,12 @@ by_log() { sort -s -t, -k1,1; }
 
 @test "100 logs share one inotify instance, and fit 1024 descriptors and 64 MiB" {
 	seq -f '"%0100g"' 10000 | sc-log append -q a
-	sc-seal --force a
+	sc-log read a --payload >messages
 	mkdir many
-	for i in {1..100}; do cp -r a "many/$i"; done
+	for i in {1..100}; do
+		sc-log append -q --create "many/$i" <messages
+		sc-seal --force --level 1 "many/$i"
+	done
 	start tail prlimit --nofile=1024 sc-log tail -f many/*
 	wait_for lines tail.out 1000
 	put many/50 7

@@ -18,7 +18,7 @@ teardown() { sc_teardown; }
 		sc-log tail -n "$n" t >got
 		tail -n "$n" all | diff - got
 	done
-	run -0 sc-log tail t --last 3 --payload --where '. < 29'
+	run -0 sc-log tail t --last 3 --payload --filter '. < 29'
 	[[ $output == 28 ]]
 	run -64 sc-log tail t -n many
 	[[ $output == *"invalid number of rows 'many'"* ]]

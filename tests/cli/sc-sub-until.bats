@@ -64,7 +64,7 @@ agree() { # URL ARGUMENT...
 	[[ $(queries from) == 'offset&sc_times sc_since offset' ]]
 
 	agree "$url/t" --until "$(at 15000)"
-	agree "$url/t" --until "$(at 15000)" --last 12000
+	agree "$url/t" --until "$(at 15000)" --last 12000 -c cursor
 	agree "$url/t" --until "$(at 15000)" --from earliest --until-end
 	agree "$url/t" --until "$(at 15000)" --from 1 --to 9000
 	agree "$url/t" --until "$(at 15000)" --from 1 --where '.n == 3' -c cursor

@@ -58,10 +58,10 @@ compare() { # [SC-SUB OPTION...]; each case is the number of rows, then the opti
 		2 --last 2
 		8 --last 8 --times
 		12 --last 100
-		2 --last 8 --to 6
-		2 --last 8 --until $t7
+		2 --from 5 --to 6
+		2 --from 5 --until $t7
 		2 --last 5 --count 2
-		2 --last 4 --where .n%2==0
+		2 --last 4 --filter .n%2==0
 		12 --from 1 --where .n,.p
 		2 --from 1 --where .n>4 --count 2 --payload
 	END

@@ -56,9 +56,10 @@ refuses() {
 		[[ -z $output && $stderr == *'use --archive none' ]]
 		gives 5 "${words[@]}" --archive none
 	done
-	run -66 sc-catchup t t
+	echo 7 | sc-log append -q --create u
+	run -66 sc-catchup u t
 	[[ $output == *'use --archive none' ]]
-	[[ $(sc-catchup t t --archive none --payload | paste -sd ' ') == '5 5 6 6' ]]
+	[[ $(sc-catchup u t --archive none --payload | paste -sd ' ') == '5 6 7' ]]
 	gives 5 sc-log read t --since 2020-01-04T12:00:00Z
 	run -0 --separate-stderr sc-log tail t --payload
 	[[ $output == $'5\n6' && $stderr == *'offsets 1 to 4 are only in the archive'*'add -n 10' ]]

@@ -8,7 +8,7 @@ teardown() { sc_teardown; }
 
 capture() { start "$1" sc-capture "$(<server.out)" --log "$1/feed"; }
 
-has_reached() { sc-log read "$1/feed" --last 1 --where ".n >= $2" | grep .; }
+has_reached() { sc-log read "$1/feed" --last 1 --filter ".n >= $2" | grep .; }
 
 # receive COUNT SIDE...: wait until each has stored the next COUNT messages of the server.
 receive() {

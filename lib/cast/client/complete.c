@@ -53,7 +53,7 @@ int sc_subscription_check_complete(struct subscription *s, struct sc_err *err)
 			"the connection was interrupted, and the stream has no log to resume from");
 		sc_err_next(&why, "serve it from a log");
 	} else {
-		sc_query_explain(&s->query, sc_delivery_lines(s->delivery));
+		sc_query_explain(&s->query);
 		sc_subscription_outages_report(s);
 		return 0;
 	}
