@@ -9,8 +9,10 @@
 
 #define TO_DOUBLE "sc_double"
 #define TO_DECIMAL "sc_decimal" /* keeps long integers exact, and a DOUBLE as it is */
+#define IF_TEXT "sc_if_text"
 #define DEFINE "CREATE OR REPLACE TEMP MACRO "
 #define MACROS DEFINE TO_DOUBLE "(n) AS n::DOUBLE;" DEFINE TO_DECIMAL "(n) AS n + 0::DECIMAL(38,18)"
+#define IF_TEXT_MACRO DEFINE IF_TEXT "(n VARCHAR) AS n::DECIMAL(38,18), (n) AS n"
 #define DOUBLE_DIGITS 15
 #define TEXT_TYPES "VARCHAR TEXT STRING CHAR JSON"
 #define NO_TEXT "sc_time sc_offset TRUE FALSE NULL"
@@ -23,6 +25,7 @@ struct meeting {
 	struct sc_operand text, number;
 	bool is_constant; /* the number, and a DOUBLE can hold it */
 	bool decided, widens;
+	bool has_parameter; /* it would widen, but the text may also be a number */
 };
 
 struct meetings {
@@ -222,6 +225,8 @@ static void decide(struct meetings *m, size_t first)
 {
 	size_t twins = 0;
 	bool widens = all_round(m, first, m->count), differ;
+	const bool has_parameter = widens && !m->items[first].is_constant &&
+				   all_have(m, first, m->count, NUMBER, NUMBER);
 
 	for (size_t i = first; i < m->count; i++)
 		twins += is_twin(m, first, i);
@@ -230,18 +235,22 @@ static void decide(struct meetings *m, size_t first)
 		if (!is_twin(m, first, i))
 			continue;
 		m->items[i].widens = differ ? all_round(m, i, i + 1) : widens;
+		m->items[i].has_parameter = has_parameter;
 		m->items[i].decided = true;
 	}
 }
 
+/* If a parameter meets a column of numbers, the column stays bare, so that its bounds can skip files. */
 static void widen(const struct meetings *m)
 {
 	struct sc_edit *e = m->e;
 
 	if (e->rc == 0)
-		e->rc = sc_db_run(e->sql->db, MACROS, SC_SQL_TRIED, NULL, e->err);
+		e->rc = sc_db_run(e->sql->db, MACROS ";" IF_TEXT_MACRO, SC_SQL_TRIED, NULL, e->err);
 	for (const struct meeting *x = m->items; x < m->items + m->count; x++)
-		if (x->widens)
+		if (x->has_parameter)
+			sc_operand_wrap(e, x->text, IF_TEXT);
+		else if (x->widens)
 			sc_operand_wrap(e, x->number, x->is_constant ? TO_DOUBLE : TO_DECIMAL);
 }
 
@@ -279,4 +288,5 @@ void sc_rounding_restore_label(char *label)
 {
 	sc_operand_unwrap_label(label, TO_DOUBLE "(");
 	sc_operand_unwrap_label(label, TO_DECIMAL "(");
+	sc_operand_unwrap_label(label, IF_TEXT "(");
 }
