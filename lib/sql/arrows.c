@@ -1,13 +1,14 @@
 /*
  * arrows.c: DuckDB 2 parses msg->'a'->>'b' = 'x' as msg->('a'->>'b' = 'x'), unlike DuckDB 1. In
  * such a chain, each -> becomes |>, an operator of ours that binds as tightly as ->>.
+ * DuckDB 1 parses x AND msg->>'b' as (x AND msg)->>'b', so there ->> becomes such an operator too.
  */
 #include <stdlib.h>
 
-#include "sql/sql_internal.h"
-#include "sql/token.h"
+#include "sql/edit.h"
 
 #define MACRO "CREATE TEMP MACRO \"|>\"(j, path) AS json_extract(j, path)"
+#define TEXT_MACRO "CREATE OR REPLACE TEMP MACRO \"|>>\"(j, path) AS json_extract_string(j, path)"
 #define TAKE_LAMBDAS \
 	"apply array_apply array_transform list_apply list_transform filter array_filter " \
 	"list_filter reduce array_reduce list_reduce COLUMNS"
@@ -76,4 +77,14 @@ int sc_sql_arrows_rewrite(struct sc_sql *sql, char **script, struct sc_err *err)
 	free(*script);
 	sql->script = *script = out.bytes.data;
 	return sc_db_run(sql->db, MACRO, SC_SQL_TRIED, NULL, err);
+}
+
+void sc_edit_text_arrows(struct sc_edit *e)
+{
+	for (size_t at = e->first; sc_duckdb_is_version_1() && e->rc == 0 && at < e->end; at++) {
+		if (!sc_edit_is(e, at, "->>"))
+			continue;
+		e->tokens[at].replacement = " |>> ";
+		e->rc = sc_db_run(e->sql->db, TEXT_MACRO, SC_SQL_TRIED, NULL, e->err);
+	}
 }
