@@ -75,11 +75,24 @@ for plain, nested in zip(rows, rows[3:]):
 	[[ -z $output && $stderr == *'Binder Error'*'"msg"'*'LINE 1: SELECT mgs'* ]]
 }
 
+@test "several logs without names are refused with a command that queries them all" {
+	mkdir logs
+	for name in a 'b c' d; do
+		sc-log append -q --create "logs/$name" <<<'{"n":1}'
+	done
+	run -64 sc-sql logs/* 'SELECT count(*) FROM log'
+	[[ $output == *"'logs/a' and 'logs/b c' would both be the table 'log'"* ]]
+	[[ $(bash -c "${output##*in the query: }") == '{"count_star()":3}' ]]
+	# shellcheck disable=SC2046 # too many operands for one line of advice
+	run -64 sc-sql $(yes logs/a | head -n 40) 'FROM log'
+	[[ $output == *NAME=LOG*'UNION ALL BY NAME' ]]
+}
+
 @test "mistakes on the command line name the fix" {
 	run -64 sc-sql 'FROM log' t
 	[[ $output == *'logs first'* ]]
-	run -64 sc-sql t t 'FROM log'
-	[[ $output == *NAME=LOG* ]]
+	run -64 sc-sql t from log
+	[[ $output == *'one query in quotes'* ]]
 	touch q.sql
 	run -64 sc-sql t q.sql
 	[[ $output == *--file* ]]
