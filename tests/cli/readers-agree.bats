@@ -536,7 +536,7 @@ displace() { sc-log restore -q other/t --archive archive >/dev/null 2>&1; }
 filters_agree() {
 	local reader readers=('sc-log read t' 'sc-catchup t' 'sc-catchup archive/t' "sc-sub $url/t --from 1 --until-end")
 
-	[[ $* == *--@(count|latest|unique)* ]] || readers+=('sc-log tail t')
+	[[ $* == *--@(count|latest|unique)* ]] || readers+=('sc-log tail t -n +1')
 	for reader in "${readers[@]}"; do
 		# shellcheck disable=SC2086 # a command and its arguments
 		run "-$1" --separate-stderr $reader "${@:3}"
