@@ -66,6 +66,14 @@ offsets() { "$@" | jq '.[0]' | xargs; }
 	done
 }
 
+@test "sc-sql refuses --last with an end, and accepts named copies" {
+	[[ -f ${SC_DUCKDB:-} ]] || skip "needs DuckDB"
+	run -64 sc-sql t --last 2 --to 3 'SELECT sc_offset n FROM log'
+	[[ $output =~ 'replace --last with '(.*)' in the query' ]]
+	[[ $(sc-sql t --to 3 "SELECT sc_offset n FROM log ${BASH_REMATCH[1]}" | jq .n | xargs) == '3 2' ]]
+	[[ $(sc-sql a=t b=t 'SELECT count(*) n FROM a, b') == '{"n":16}' ]]
+}
+
 @test "a merge refuses copies of one log, unless their offsets are disjoint" {
 	mkdir backup
 	sc-seal -q t --force --archive backup
