@@ -2,7 +2,8 @@
 
     route.py REQUESTS PORT...
 
-It prints its own port. The last PORT gets all further connections. A PORT of 0 closes the connection.
+It prints its own port. The last PORT gets all further connections. A PORT of 0 closes the connection,
+and PORT+SECONDS delays it.
 """
 
 import contextlib
@@ -10,6 +11,7 @@ import itertools
 import socket
 import sys
 import threading
+import time
 
 
 def copy(source, target):
@@ -20,16 +22,17 @@ def copy(source, target):
         target.shutdown(socket.SHUT_WR)
 
 
-ports = [int(port) for port in sys.argv[2:]]
+routes = [[int(number) for number in route.split("+")] for route in sys.argv[2:]]
 with socket.create_server(("127.0.0.1", 0)) as listener, open(sys.argv[1], "wb", buffering=0) as requests:
     print(listener.getsockname()[1], flush=True)
-    for port in itertools.chain(ports, itertools.repeat(ports[-1])):
+    for port, *delay in itertools.chain(routes, itertools.repeat(routes[-1])):
         client = listener.accept()[0]
         head = client.recv(1 << 16)
         requests.write(head.split(b"\r")[0] + b"\n")
         if not port:
             client.close()
             continue
+        time.sleep(sum(delay))
         server = socket.create_connection(("127.0.0.1", port))
         server.sendall(head)
         for ends in (client, server), (server, client):

@@ -98,6 +98,13 @@ agree() { # URL ARGUMENT...
 	[[ $(queries few) == 'offset&sc_times' ]]
 }
 
+@test "the time that lookups take does not count for --until-idle" {
+	fill t 1 8000
+	serve server t
+	relay slow "$port" "$port+3" "$port"
+	sc-sub "$url/t" --since "$(at 100)" --until "$(at 7000)" --until-idle 2s | cmp - <(sc-log read t --from 100 --to 6999)
+}
+
 @test "a failover between the two lookups keeps the range, and another log's end is not used" {
 	fill t 1 20000
 	mkdir copy other
