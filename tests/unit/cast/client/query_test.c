@@ -38,4 +38,6 @@ TEST(a_refusal_names_the_option)
 	sc_query_init(&q, &(struct sc_selection){ .range.until_given = true }, NULL, NULL, false);
 	CHECK_INT(refuse(&q), SC_E_USAGE);
 	CHECK_STR(err.reason, "the server does not support --until");
+	q.end = 7; /* after its lookup, the request has nothing for --until */
+	CHECK_INT(refuse(&q), 0);
 }
