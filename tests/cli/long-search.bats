@@ -12,10 +12,9 @@ setup() {
 teardown() { sc_teardown; }
 
 @test "the first matches reach a pipe, and the search ends with its reader" {
-	set -o pipefail
-	for option in --payload --reverse --cursor=c; do
-		timeout "$SC_WAIT_S" sc-catchup t --where "$where" "$option" | head -2 >rows
-		[[ $(wc -l <rows) == 2 ]]
+	for option in --payload:0 --reverse:0 --cursor=c:1; do
+		timeout "$SC_WAIT_S" sc-catchup t --where "$where" "${option%:*}" | head -2 >rows
+		[[ ${PIPESTATUS[0]} == "${option#*:}" && $(wc -l <rows) == 2 ]]
 	done
 }
 
