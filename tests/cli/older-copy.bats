@@ -151,7 +151,9 @@ reports_loss() {
 	add d/t 1 1
 	start sealer sc-seal -v d/t --watch --interval 50ms
 	wait_for has sealer.err watching
+	stop sealer STOP # cp fails if a temporary file vanishes
 	cp -a d new
+	stop sealer CONT
 	add d/t 2 2
 	stop sealer STOP
 	rename_copy
