@@ -152,5 +152,5 @@ refused() {
 	AWS_CONFIG_FILE=wide sc-seal t --force --archive "$archive"
 	gzip <config >wide
 	AWS_CONFIG_FILE=wide run -78 sc-catchup "$archive/t"
-	[[ $output == *"'wide'"*'save it as plain UTF-8 text' ]]
+	[[ $output == *"'wide'"*'it is gzip-compressed; decompress it with'* ]]
 }
