@@ -578,7 +578,7 @@ BENCHES = {"fanout": bench_fanout, "lagging": bench_lagging, "bulk": bench_bulk,
            "feed_latency": lambda b: bench_feed_latency(b, record, missing),
            "arrow": lambda b: bench_arrow(b, record, missing),
            **pipeline_benches(record, missing)}
-# These take about 38 minutes on two 2 GHz cores.
+# These take about 39 minutes on two 2 GHz cores.
 DEFAULT_GROUPS = ("capture", "split", "standby", "append", "bulk", "durable", "transfer", "options", "search", "s3_replay",
                   "fill", "outages", "channels", "questions", "streams", "feed_latency", "reconnect")
 
