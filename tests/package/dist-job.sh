@@ -47,7 +47,7 @@ sc-sql logs/trades 'SELECT missing FROM log' 2>error || [ $? -eq 65 ]
 grep missing error
 
 printf '\377\376a\0,\0b\0\n\0001\0,\0x\0\n\0' >utf16.csv
-sc-sql utf16.csv 'FROM log' | grep -Fx '{"a":1,"b":"x"}'
+TMPDIR=/tmp sc-sql utf16.csv 'FROM log' | grep -Fx '{"a":1,"b":"x"}'
 
 export TZ=Asia/Kathmandu
 sc-sql logs/trades --format csv 'SELECT to_timestamp(1e9) AS t' | grep -F '2001-09-09 07:31:40+05:45'
