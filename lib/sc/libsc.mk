@@ -21,7 +21,7 @@ PIC_MODULES := base json kv crypto log/format log durable/wire durable durable/s
 PIC_FILES := cli/meter cli/progress cli/say cli/watchdog cli/words net/address net/listen net/url \
 	net/http/client/httphead net/http/http net/http/libcurl net/http/sse
 PIC_OBJECTS := $(call objects_of,$(wildcard $(PIC_MODULES:%=lib/%/*.c)) $(PIC_FILES:%=lib/%.c))
-PIC := -fPIC -fno-semantic-interposition -ffunction-sections -fdata-sections -fno-lto
+PIC := -fPIC -fno-semantic-interposition -fno-lto
 $(PIC_OBJECTS): ALL_CFLAGS += $(PIC)
 $(PIC_OBJECTS): lib/sc/libsc.mk
 
