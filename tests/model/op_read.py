@@ -26,12 +26,16 @@ def expect(world: World, command: str, rows: list[Row], key=lambda line: line) -
         world.fault("hidden", f"{command} printed {len(result.lines)} rows, which are not the log's {len(rows)}")
 
 
-def check_merge(world: World) -> None:
-    """In any state, a replay of all logs has the rows of each, and fails if one of them does."""
-    alone = {path: world.shell.query(f"sc-catchup {path} --names") for path in world.logs}
+def check_merge(world: World, paths: list[str] | None = None) -> None:
+    """In any state, a replay of all logs has the rows of each, and fails if one of them does. It may refuse copies of one log."""
+    alone = {path: world.shell.query(f"sc-catchup {path} --names") for path in paths or world.logs}
     command = f"sc-catchup {' '.join(alone)} --names"
     world.shell.note(command)
     merged = world.shell.query(command)
+    one_of_each = list({world.logs[path].stream: path for path in alone}.values())
+    if merged.status == 64 and not merged.lines and len(one_of_each) < len(alone):
+        check_merge(world, one_of_each)
+        return
     failed = any(result.status for result in alone.values())
     if failed != bool(merged.status):
         world.fault("hidden" if failed else "no-cause", f"{command} disagrees with the single replays; {merged}")
