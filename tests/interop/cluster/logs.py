@@ -117,14 +117,8 @@ def maintained(s3, size, ttl_s, *seal_options):
 
 def archived_next(log):
     key = next((key for key in log.objects() if key.endswith("/archive.json")), None)
-    if not key:
-        return 0
-    response = log.stored("GET", key)
-    if response.status != 200:  # the leader keeps replacing the object
-        print(f"the filer cannot read {key}: {response.status} {response.body!r}")
-        return 0
-    assert b'"next"' in response.body, response.body
-    return json.loads(response.body)["next"]
+    held = json.loads(log.stored("GET", key).body).get("held") if key else None
+    return held[0][1] if held else 0
 
 
 def settle(log):
