@@ -69,7 +69,8 @@ bool sc_publines_check(struct sc_publines *publines, struct sc_span row, uint64_
 /* The next row that is to be published, without those that are stored already: false: none now,
  * none any more, or none for an error. */
 bool sc_publines_take(struct sc_publines *publines, struct sc_publines_row *ret_row);
-void sc_publines_want(struct sc_publines *publines, bool on); /* read more, or leave it to the kernel */
+/* Read more, or leave it to the kernel. With sc_input_is_paced, reading more confirms all rows so far. */
+void sc_publines_want(struct sc_publines *publines, bool on);
 /* No more lines come for an error, which was noted: what stands before it is still published. */
 void sc_publines_refuse(struct sc_publines *publines, const struct sc_err *err);
 bool sc_publines_refused(const struct sc_publines *publines);

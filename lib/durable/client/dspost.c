@@ -222,6 +222,11 @@ bool sc_dspost_open(const struct sc_dspost *d)
 	return d->sending.count > 0;
 }
 
+bool sc_dspost_has_request(const struct sc_dspost *d)
+{
+	return sc_dspost_open(d) || whole(d);
+}
+
 struct sc_span sc_dspost_body(const struct sc_dspost *d)
 {
 	return sc_span(d->body.data ? d->body.data : "", d->body.len);

@@ -60,6 +60,7 @@ int sc_dspost_ended(const struct sc_dspost *dspost, struct sc_err *err);
  * there. Not while there is one. */
 int sc_dspost_begin(struct sc_dspost *dspost, struct sc_span *ret_body, struct sc_err *err);
 bool sc_dspost_open(const struct sc_dspost *dspost);  /* there is a request that is not stored */
+bool sc_dspost_has_request(const struct sc_dspost *dspost); /* or one could begin */
 struct sc_span sc_dspost_body(const struct sc_dspost *dspost);
 /* What is to be on disk before it is sent, and at the end. */
 void sc_dspost_state(const struct sc_dspost *dspost, struct sc_dspost_state *ret_state);

@@ -1,0 +1,21 @@
+/* cli/pacing.c: see cli/pacing.h. */
+#include "cli/pacing.h"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+/* Unlike the pipe's mode, its size can be changed by a process of another user. */
+#define ACCEPTED_BYTES ((int)(2 * SC_PACING_PIECE))
+
+bool sc_pacing_accept(int fd)
+{
+	if (fcntl(fd, F_GETPIPE_SZ) != getpagesize())
+		return false;
+	(void)fcntl(fd, F_SETPIPE_SZ, ACCEPTED_BYTES);
+	return true;
+}
+
+bool sc_pacing_is_accepted(int fd)
+{
+	return fcntl(fd, F_GETPIPE_SZ) == ACCEPTED_BYTES;
+}

@@ -1,0 +1,29 @@
+/*
+ * cli/pacing.h: how a program that stores its input keeps step with a reader that has a cursor.
+ *
+ * Owns      nothing.
+ * Units     sizes in bytes.
+ * Errors    none. If a pipe cannot be enlarged, its pieces stay small.
+ * Safety    any thread.
+ * Source    pipe(7); lib/durability.md, "A cursor".
+ *
+ * Such a reader shrinks its pipe to one page, and writes a piece only when the pipe is empty. For it,
+ * each read confirms the rows of the piece before (pipe/output.h). A program that stores rows must
+ * therefore read again only when all earlier rows are stored.
+ *
+ * It promises that by enlarging the pipe to twice SC_PACING_PIECE. The reader then sends pieces of up to
+ * SC_PACING_PIECE, and an empty line after its last row, whose reading confirms that row.
+ */
+#ifndef SC_CLI_PACING_H
+#define SC_CLI_PACING_H
+
+#include <stdbool.h>
+
+#define SC_PACING_PIECE (256u << 10) /* a read must be able to take this much */
+
+/* Call it before each read of FD. True: FD is paced, and the promise is given. */
+bool sc_pacing_accept(int fd);
+/* For the pipe's other end. The promise is visible only until the pipe is resized. */
+bool sc_pacing_is_accepted(int fd);
+
+#endif
