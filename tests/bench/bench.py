@@ -24,6 +24,7 @@ from archive_age import bench_archive_age
 from arrow_output import bench_arrow
 from cluster import bench_cluster
 from channels import bench_channels
+from cursor_copy import bench_cursor
 from durable import PARTS, PEER_NAMES, bench_durable
 from durable_ext4 import bench_durable_ext4
 from feed_latency import bench_feed_latency
@@ -567,6 +568,7 @@ BENCHES = {"fanout": bench_fanout, "lagging": bench_lagging, "bulk": bench_bulk,
            "books": lambda b: bench_books(b, record),
            "local_segments": lambda b: bench_local_segments(b, record),
            "options": lambda b: bench_options(b, record, missing),
+           "cursor": lambda b: bench_cursor(b, record, missing),
            "search": lambda b: bench_search(b, record, missing),
            "questions": lambda b: bench_questions(b, record),
            "merge": lambda b: bench_merge(b, record),
@@ -579,8 +581,8 @@ BENCHES = {"fanout": bench_fanout, "lagging": bench_lagging, "bulk": bench_bulk,
            "arrow": lambda b: bench_arrow(b, record, missing),
            **pipeline_benches(record, missing)}
 # These take about 39 minutes on two 2 GHz cores.
-DEFAULT_GROUPS = ("capture", "split", "standby", "append", "bulk", "durable", "transfer", "options", "search", "s3_replay",
-                  "fill", "outages", "channels", "questions", "streams", "feed_latency", "reconnect")
+DEFAULT_GROUPS = ("capture", "split", "standby", "append", "bulk", "cursor", "durable", "transfer", "options", "search",
+                  "s3_replay", "fill", "outages", "channels", "questions", "streams", "feed_latency", "reconnect")
 
 
 def main():
