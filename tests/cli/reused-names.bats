@@ -16,9 +16,9 @@ server() {
 	serve server --publish t "$@"
 }
 
-@test "a source refuses a longer, a shorter and a later input, also with --skip-bad" {
+@test "a source refuses a longer and a shorter input, also with --skip-bad" {
 	pairs old 1 2 3 | sc-log append -q --create --batch-rows 1 --source s t
-	for offsets in '1 2 3 4' '1 2' '2 3 4'; do
+	for offsets in '1 2 3 4' '1 2'; do
 		# shellcheck disable=SC2086 # a list
 		run -79 sc-log append -q --skip-bad bad --source s t < <(pairs new $offsets)
 		[[ $output == *'new --source name'*'after offset 3' ]]
@@ -27,6 +27,86 @@ server() {
 	pairs new 4 | sc-log append -q --source s t
 	pairs new 1 2 | sc-log append -q --source other t
 	[[ $(count) -eq 6 ]]
+}
+
+# A reader with a cursor repeats rows after a restart, and jq gives them a new stamp.
+stamped_runs() { # WRITER...
+	local total
+
+	sc-log create src
+	for total in 1 1 100 3000 3000; do
+		seq $(($(sc-log read src | wc -l) + 1)) "$total" | sed 's/.*/{"n":&}/' | sc-log append -q src
+		rm -f job.in
+		mkfifo job.in
+		start job bash -o pipefail -c 'jq -c --unbuffered ".[1].seen = now" | "$@"' - "$@"
+		start reader sh -c 'exec sc-log read -f src --cursor c >job.in'
+		wait_for holds "$total"
+		wait_for test -e c
+		stop reader
+		await job
+		[[ $ended -eq 0 ]]
+	done
+	same <(seq 3000) <(sc-log read -p t | jq .n)
+}
+
+holds() { [[ $(count) -eq $1 ]]; }
+
+@test "a source continues after a restart that repeats rows with a new stamp" {
+	sc-log create t
+	stamped_runs sc-log append -q --source etl t
+}
+
+@test "so does a producer" {
+	server
+	stamped_runs sc-pub -q -P etl "$url/t"
+}
+
+@test "an input that begins after the first line is skipped with a notice, whatever it holds" {
+	server
+	pairs old 1 2 3 | sc-log append -q --source s t
+	run -0 --separate-stderr sc-log append --source s t < <(pairs new 2 3 4)
+	[[ $output == '[4,{"new":4}]' && $stderr == *'2 skipped'* ]]
+	pairs old 1 2 3 | sc-pub -q -P p "$url/t"
+	run -0 --separate-stderr sc-pub -P p "$url/t" < <(pairs new 2 3 4)
+	[[ $output == '[8,{"new":4}]' && $stderr == *skip* ]]
+}
+
+@test "a source refuses lines before its first, and both remedies work" {
+	seq 1000 | sc-log append -q --create all
+	sc-log read all --last 10 | sc-log append -q --create --source all t
+	run -79 sc-log append --source all t < <(sc-log read all)
+	[[ $output == *"source 'all' began at 991"*'before offset 991'*'after offset 1000' && $(count) -eq 10 ]]
+	sc-log read all --to 990 | sc-log append -q --source backfill t
+	echo 1001 | sc-log append -q all
+	sc-log read all --from 1001 | sc-log append -q --source all t
+	same <(seq 1001) <(sc-log read -p t | sort -n)
+}
+
+@test "empty arrays and set-aside lines may precede the first stored line, and --latest may jump over the last" {
+	for _ in 1 2; do
+		printf '%s\n' '[1,[]]' '[2,[ ]]' '[3,[7]]' | sc-log append -q --create --unnest --source s t
+	done
+	sc-log create --max-message 1KiB small
+	printf '[1,"%02000d"]\n[2,0]\n' 0 >input
+	run -1 sc-log append -q --skip-bad bad --source s small <input
+	sc-log append -q --skip-bad bad --source s small <input
+	pairs old 2 5 | sc-log append -q --sparse --source latest t
+	pairs old 2 7 | sc-log append -q --sparse --source latest t
+	[[ $(count) -eq 4 && $(sc-log read small | wc -l) -eq 1 ]]
+}
+
+@test "a first run that another has overtaken does not move the source's first line" {
+	sc-log create t
+	hold late
+	start late sc-log append --source s --sparse --unnest --batch-rows 1 --skip-bad bad t
+	say late '[1,[]]' 'not JSON'
+	wait_for test -s bad # it has read the source's position
+	printf '%s\n' '[2,[2]]' '[3,[3]]' | sc-log append -q --source s --unnest --batch-rows 1 t
+	say late '[2,[2]]' '[3,[3]]' '[4,[4]]'
+	close_input late
+	await late
+	printf '%s\n' '[2,[2]]' '[3,[3]]' '[4,[4]]' '[5,[5]]' | sc-log append -q --source s --unnest t
+	same <(seq 2 5) <(sc-log read -p t)
 }
 
 @test "a source skips the same messages in another layout, and after --unnest" {

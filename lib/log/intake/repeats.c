@@ -2,10 +2,13 @@
 #include "log/intake/repeats.h"
 
 #include <inttypes.h>
+#include <sys/param.h>
 #include <xxhash.h>
 
 void sc_repeats_note(struct sc_repeats *r, uint64_t position, uint64_t offset, struct sc_span msg)
 {
+	if (!r->first)
+		r->first = offset;
 	r->lines[offset % SC_REPEATS_MAX].offset = offset;
 	r->lines[offset % SC_REPEATS_MAX].hash = XXH3_64bits(msg.data, msg.len);
 	if (offset - 1 > position) {
@@ -14,6 +17,11 @@ void sc_repeats_note(struct sc_repeats *r, uint64_t position, uint64_t offset, s
 		r->gaps[at].first = position + 1;
 		r->gaps[at].last = offset - 1;
 	}
+}
+
+bool sc_repeats_may_be_restart(const struct sc_repeats *r, uint64_t first, uint64_t last)
+{
+	return r->first > MAX(first, 1) || r->first == last;
 }
 
 static bool is_in_gap(const struct sc_repeats *r, uint64_t offset)

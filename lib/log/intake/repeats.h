@@ -18,6 +18,7 @@
 struct sc_repeats {
 	bool refuse;  /* also a line that may be a repeat */
 	bool unnests; /* each message is an array of rows */
+	uint64_t first; /* the offset of the input's first line */
 	struct {
 		uint64_t offset, hash;
 	} lines[SC_REPEATS_MAX]; /* by the remainder of the offset */
@@ -32,5 +33,10 @@ void sc_repeats_note(struct sc_repeats *repeats, uint64_t position, uint64_t off
 /* For a line at or below POSITION: 0 if it may be skipped. */
 int sc_repeats_check(struct sc_repeats *repeats, uint64_t position, uint64_t offset, struct sc_span msg,
 		     const char *tried, struct sc_err *err);
+/*
+ * Earlier runs have stored the lines from FIRST (0 if unknown) to LAST. Whether this input begins as that of a
+ * restarted reader does. Its repeated lines may then have other content, such as a new time stamp.
+ */
+bool sc_repeats_may_be_restart(const struct sc_repeats *repeats, uint64_t first, uint64_t last);
 
 #endif
