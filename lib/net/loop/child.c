@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <sys/eventfd.h>
 #include <sys/ioctl.h>
+#include <sys/param.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -93,15 +94,18 @@ pid_t sc_child_pid(const struct sc_child *c)
 /*
  * The size of the next write. A pipe takes up to PIPE_BUF bytes whole or not at all, so a child that
  * outlives us gets whole lines. The pipe grows only for one line: that child works on all it holds.
+ * The first write fills the empty pipe, so that a child's first read does not depend on scheduling.
  */
 static size_t plan_write(const struct sc_child *c)
 {
 	const char *next = c->input.data + c->written, *lf;
-	size_t len = c->input.len - c->written, needed;
+	size_t len = c->input.len - c->written, room = PIPE_BUF, needed;
 
-	if (len <= PIPE_BUF)
+	if (len > PIPE_BUF && !c->written)
+		room = (size_t)MAX(fcntl(c->in_fd, F_GETPIPE_SZ), PIPE_BUF);
+	if (len <= room)
 		return len;
-	lf = memrchr(next, '\n', PIPE_BUF);
+	lf = memrchr(next, '\n', room);
 	if (lf)
 		return (size_t)(lf + 1 - next);
 	lf = memchr(next, '\n', len);
