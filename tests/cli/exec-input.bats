@@ -54,3 +54,24 @@ outlive() {
 		same <(sort -nu py.prices) <(seq 0 19999)
 	done
 }
+
+@test "a command that reads blocks and stops early finishes a large batch, as it does a small one" {
+	seq 5000 | jq -c '{n: ., text: "an error in the request"}' | sc-log append -q --create short
+	seq 100 | jq -c '{n: ., text: ("error" * 600)}' | sc-log append -q --create long
+	for log in short long; do
+		for command in 'if grep -q error; then echo ALERT; fi' 'head -n 2 >/dev/null; echo ALERT'; do
+			rm -f c
+			prints <(echo ALERT) sc-log read "$log" -c c --exec-rows 5000 --exec "$command"
+			prints /dev/null sc-log read "$log" -c c --exec-rows 5000 --exec "$command"
+		done
+	done
+}
+
+@test "a command that reads only its first line, or a few short ones, still fails" {
+	seq 100 | sc-log append -q --create short
+	seq 100 | jq -c '"error" * 600' | sc-log append -q --create long
+	run -1 sc-log read long -c c --exec-rows 100 --exec 'read -r a'
+	[[ $output == *'read only some of its lines'* && $(<c) == 0 ]]
+	run -1 sc-log read short -c d --exec-rows 100 --exec 'read -r a; read -r b'
+	[[ $output == *'read only some of its lines'* && $(<d) == 0 ]]
+}

@@ -45,7 +45,7 @@ teardown() {
 	for recovery in --exec-retries=0 --exec-retries=3 --exec-skip=failed; do
 		run -1 --separate-stderr sc-log read t -c c --exec-rows 100 "$recovery" --exec 'read -r row; echo "$row"'
 		[[ $output == '[1,1]' && $(<c) == 0 && ! -s failed ]]
-		[[ ${#stderr_lines[@]} == 1 && $stderr == *'read only some of its lines'*'cat >/dev/null'*'grep -q'* ]]
+		[[ ${#stderr_lines[@]} == 1 && $stderr == *'read only some of its lines'*"'cat >/dev/null'" ]]
 	done
 	run -0 sc-log read t -c c --exec-rows 100 --exec 'read -r row; cat >/dev/null'
 	[[ -z $output && $(<c) == "$(sc-log read t | wc -l)" ]]
