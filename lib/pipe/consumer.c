@@ -120,6 +120,11 @@ void sc_consumer_begin(const struct sc_consumer_options *o, const char *log, uin
 	restore_alarm(o, log, &last);
 }
 
+bool sc_consumer_allows_earliest(const struct sc_consumer_options *o)
+{
+	return !o->start || !strcmp(o->start, "earliest");
+}
+
 int sc_consumer_start(const char *start, uint64_t *ret_offset, struct sc_err *err)
 {
 	if (!strcmp(start, "latest"))

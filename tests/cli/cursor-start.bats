@@ -77,7 +77,7 @@ serve_durable() {
 		# shellcheck disable=SC2086
 		set -- $reader -q --payload --exec cat
 		prints <(seq 3) "$@" --cursor c --from earliest --count 3
-		for from in earliest 1 3; do
+		for from in 1 3; do
 			run -64 --separate-stderr "$@" --cursor c --from "$from"
 			[[ -z $output && $(<c) == 3 && $stderr == *"'c': it holds 3"*--start*'omit --cursor' ]]
 		done
@@ -86,15 +86,65 @@ serve_durable() {
 	done
 }
 
-@test "sc-sub also refuses --offset, an offset in the URL, and earliest on Durable Streams" {
-	serve_durable
+@test "sc-sub also refuses --offset, and an offset in the URL" {
 	echo 3 >c
 	run -64 sub "$url/t" --cursor c --offset 3
 	run -64 sub "$url/t?offset=3" --cursor c
-	run -64 sub "$url/t" --cursor c --from earliest --catch-up
-	prints <(seq 5) sub "$durable/t" --cursor d --from earliest
-	run -64 --separate-stderr sub "$durable/t" --cursor d --from earliest
-	[[ -z $output && $stderr == *--start* ]]
+}
+
+@test "a job with --from earliest and a cursor resumes" {
+	serve_durable
+	for reader in {'sc-log read','sc-catchup'}' t --from earliest' "sub $url/t?offset=0" \
+		"sub "{"$url/t","$url/t --catch-up","$durable/log"}' --'{from,offset}' earliest'; do
+		rm -f c
+		read -ra job <<<"$reader --payload --cursor c"
+		prints <(seq 3) "${job[@]}" --count 3
+		prints <(seq 4 5) "${job[@]}" 2>warnings
+		prints /dev/null "${job[@]}" 2>>warnings
+		[[ ! -s warnings ]]
+		run -64 "${job[@]}" --start latest
+	done
+}
+
+@test "a cursor behind retention is refused despite --from earliest, and the advice works" {
+	serve_durable
+	sc-seal -q t --force
+	seq 6 8 | sc-log append -q t
+	sc-log trim -q t --before 6
+	for start in '--from earliest' '--start earliest' '--from earliest --start earliest'; do
+		read -ra job <<<"--cursor c $start"
+		for stream in "$url/t" "$durable/log"; do
+			rm -f c
+			sub "$stream" "${job[@]}" >/dev/null
+			sed -i 's/8$/2/' c
+			run -79 --separate-stderr sub "$stream" "${job[@]}"
+			[[ -z $output && $stderr == *"remove cursor file 'c'"* ]]
+			rm c
+			prints <(seq 6 8) sub "$stream" "${job[@]}"
+		done
+		echo 2 >c
+		rm c.stream-id
+		run -79 sc-log read t "${job[@]}"
+		[[ $output == *"writing 5 to cursor file 'c'" ]]
+		echo 5 >c
+		prints <(seq 6 8) sc-log read t --payload "${job[@]}"
+	done
+	echo 2 >c
+	run -79 sub "$url/t" --cursor c --after 2
+	[[ $output == *"--from earliest, after removing cursor file 'c'" ]]
+	rm c
+	prints <(seq 6 8) sub "$url/t" --cursor c --from earliest
+}
+
+@test "with a cursor, --offset earliest --catch-up still begins at the server's first row" {
+	mkdir archive
+	sc-seal -q t --force --archive archive
+	seq 6 8 | sc-log append -q t
+	sc-log trim -q t --before 6
+	serve server t
+	set -- "$url/t" --catch-up --archive archive
+	prints <(seq 6 8) sub "$@" --cursor c --offset earliest
+	prints <(seq 8) sub "$@" --cursor d --from earliest
 }
 
 @test "--from may continue or skip forward, and --after may go back" {

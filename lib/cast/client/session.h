@@ -169,7 +169,9 @@ bool sc_session_cancel_rewind(struct sc_session *session);
 int sc_session_exhausted(struct sc_session *session, struct sc_err *err);
 /* The server has promised a row that has not come yet, so silence is not a gap. */
 bool sc_session_row_due(const struct sc_session *session);
-/* The first position came from `offset` or the URL, not from `fallback`. */
+/* `offset` or the URL gives a position. */
+bool sc_session_has_offset(const struct sc_session *session);
+/* That position overrides `fallback`. With a cursor, "earliest" does not: it is for the first run. */
 bool sc_session_explicit(const struct sc_session *session);
 
 /* All that was asked for has come. */

@@ -20,7 +20,7 @@ int sc_start_check_cursor(const struct sc_start *start, const struct sc_greeting
 int sc_start_check_offset(const struct sc_start *start, const struct sc_greeting *g, struct sc_err *err);
 /* After the first greeting: "earliest" without --catch-up omits rows. */
 void sc_start_explain(const struct sc_start *start, const struct sc_greeting *g);
-/* Adds the remedy to the refusal ERR if the cursor is beyond the server's end. Returns its code. */
+/* Adds the remedy to the refusal ERR if the cursor is outside the server's rows. Returns its code. */
 int sc_start_advise(const struct sc_start *start, const struct sc_client_ended *ended, struct sc_err *err);
 
 #endif
