@@ -194,7 +194,7 @@ usage() {
 	[[ $line == '[1,1]' ]]
 	stop sub TERM
 	[[ $ended -eq 143 ]]
-	[[ ! -e c ]] # row 1 was taken, but its reader did not come back for more
+	[[ $(<c) == 0 ]] # row 1 was taken, but its reader did not come back for more
 	exec 5<&-
 }
 
@@ -251,7 +251,7 @@ usage() {
 	exec 6<>acks
 	start sub sh -c 'exec sc-sub "$1" --cursor c --offset earliest --ack-fd 6' sh "$url"
 	wait_for lines sub.out 10
-	[[ ! -e c ]]
+	[[ $(<c) == 0 ]]
 	echo 4 >&6
 	wait_for grep -qx 4 c
 	printf '2\r\n\n' >&6 # lower ones and empty lines say nothing new
