@@ -96,6 +96,73 @@ refuses_origin() {
 	END
 }
 
+@test "private domains and the machine's own name are allowed, as whole names" {
+	rule <<-END
+		ok        get      sc.default.svc:81                 -
+		ok        get      sc.default.svc.cluster.local.:81  -
+		ok        get      pi.home.arpa:81                   -
+		ok        get      pi.LAN:81                         -
+		ok        get      sc.service.consul:81              -
+		ok        get      localhost.localdomain:81          -
+		ok        get      localhost.:81                     -
+		ok        write    pi.lan:81                         http://pi.lan:81
+		--host    get      pi.plan:81                        -
+		--host    get      pi.lan.other.test:81              -
+		--host    get      pi.lan..:81                       -
+		--host    get      pi.myhome.arpa:81                 -
+		--host    get      sc.default:81                     -
+		--host    get      test.:81                          -
+	END
+}
+
+# Sets as_machine, which runs a command on a machine called web01.example.test, where logs.example.test is loopback.
+name_machine() {
+	echo '127.0.0.1 logs.example.test' >hosts
+	as_machine=(unshare -rum sh -c 'hostname web01.example.test && mount --bind hosts /etc/hosts && exec "$@"' -)
+	"${as_machine[@]}" true || skip "cannot create namespaces"
+}
+
+@test "the machine's name and the name in --listen are allowed exactly, unless there is --host" {
+	name_machine
+	for program in 'sc-serve t' 'sc-broker --no-state' 'sc-streams d'; do
+		# shellcheck disable=SC2086 # it has arguments
+		ready server "${as_machine[@]}" $program -l logs.example.test:0
+		for name in web01.example.test WEB01.example.test. logs.example.test logs.example.test.; do
+			request 200 /metrics -H "Host: $name:$port"
+		done
+		for name in example.test web02.example.test a.web01.example.test web01.example a.logs.example.test; do
+			request 403 /metrics -H "Host: $name:$port"
+		done
+	done
+	ready server "${as_machine[@]}" sc-serve t -l logs.example.test:0 --host one.test
+	request 200 /metrics -H "Host: one.test.:$port"
+	for name in web01.example.test logs.example.test pi.lan; do
+		request 403 /metrics -H "Host: $name:$port"
+	done
+}
+
+@test "a server logs the first name that it refuses, and --host then allows it" {
+	ready server sc-serve t -l :0
+	request 403 /metrics -H 'Host: localhost:81' -H 'Origin: http://page.test'
+	request 403 /metrics -H 'Host: first.test:81'
+	request 403 /metrics -H 'Host: second.test:81'
+	stop server
+	[[ "$(grep -c 'refused a request' server.err)" == 1 ]]
+	grep -q "name 'first.test'.*--host" server.err
+	ready server sc-serve t -l :0 --host first.test
+	request 200 /metrics -H 'Host: first.test:81'
+	request 403 /metrics -H $'Host: a\xc2\x9b2J b:81'
+	wait_for has server.err "name '...'"
+}
+
+@test "a reader of sc-streams that is refused for the server's name is advised of --host" {
+	ready server sc-streams d -l :0 --host one.test
+	request 201 /v1/stream/a -X PUT -H 'Content-Type: application/json' -d 1
+	name_machine
+	run -77 "${as_machine[@]}" sc-sub "http://logs.example.test:$port/v1/stream/a" --offset earliest --until-end
+	[[ $output == *403*--host* ]]
+}
+
 @test "--host binds every client, and makes a name the server's own" {
 	rule --host one.test --host two.test:81 <<-END
 		--host    write    other.test:81   -
