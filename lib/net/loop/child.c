@@ -381,6 +381,9 @@ int sc_child_start(struct sc_loop *loop, const struct sc_child_options *options,
 	rc = start(c, options);
 	if (rc != 0) {
 		sc_err_sys(err, SC_E_INTERNAL, rc, "cannot start");
+		if (rc == ENOSYS)
+			sc_err_next(err,
+				    "running a command needs pidfd_open, of Linux 5.3 or later");
 		rc = sc_err_on(err, "command", options->argv[0]);
 	} else {
 		rc = watch(c, err);
