@@ -58,3 +58,24 @@ has_rows() { [[ $(count "$1") == "$2" ]]; }
 	has_rows s3://bucket/u 3
 	[[ -n $(find s3/bucket/t -name '*.blocks') && -z $(find s3/bucket/u -name '*.blocks') ]]
 }
+
+@test "if deleting is refused, a job that ships warns at every run, and --ship none ends that" {
+	more() {
+		seq 5 | sc-log append -q t
+		run -0 sc-seal t --archive s3://bucket "$@"
+	}
+
+	s3_mock
+	s3_rules '{"deny":["DeleteObject"]}'
+	more
+	for force in --force '' ''; do
+		more $force
+		[[ "${#lines[@]}" == 1 ]]
+		[[ $output == *"shipments in archive 's3://bucket/t'"*s3:DeleteObject*'--ship none' ]]
+	done
+	for force in '' --force ''; do
+		more --ship none $force
+		[[ -z $output ]]
+	done
+	has_rows s3://bucket/t 33
+}
