@@ -16,7 +16,7 @@ int64_t sc_schedule_step(struct sc_schedule *s, int64_t interval_ms, bool force)
 int sc_schedule_scan(struct sc_schedule *s, struct sc_err *err);
 void sc_schedule_drop(struct sc_schedule_entry *e);
 bool sc_schedule_is_present(const struct sc_schedule_entry *e); /* also as a directory of further logs */
-/* Improves ERR, the result of E's round, with what only the whole run shows. */
+/* Completes ERR, the result of E's round, with what only the whole run shows, such as an omitted log. */
 void sc_schedule_explain(const struct sc_schedule_entry *e, struct sc_err *err);
 
 /* task.c: the thread of a log's round or shipment. */
