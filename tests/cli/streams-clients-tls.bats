@@ -138,11 +138,11 @@ refused() {
 	refused 77 "the server responded with 401 Unauthorized; check the token, user or certificate"
 	# the right one for the other thing
 	run -77 --separate-stderr sub -T w --offset earliest "$url/s"
-	[[ -z $output && $stderr == *"the server responded with 403 Forbidden; check the token, user or certificate" ]]
+	[[ -z $output && $stderr == *"the server responded with 403 Forbidden; check the token, user or certificate, "* ]]
 	run -77 --separate-stderr pub -T r "$url/s" <<<1
-	[[ -z $output && $stderr == *"the server responded with 403 ('the token does not allow this'); check the token, user or certificate" ]]
+	[[ -z $output && $stderr == *"the server responded with 403 ('the token does not allow this'); check the token, user or certificate, "* ]]
 	run -77 --separate-stderr pub --json -T r --create application/json "$url/t" <<<1
-	jq -e '.http_status == 403 and .next == "check the token, user or certificate"' <<<"$stderr"
+	jq -e '.http_status == 403 and (.next | startswith("check the token, user or certificate"))' <<<"$stderr"
 	# the token in no message
 	run -77 --separate-stderr pub -vv -T bad "$url/s" <<<1
 	[[ $stderr != *other* ]]
