@@ -24,7 +24,8 @@
 #define ID_MAX SC_CURSOR_ID_MAX
 #define PROCESS_SIZE 96
 #define COMMAND_WAIT_MS 5000 /* for the command of a consumer that was stopped */
-#define COMMAND_POLL_MS 10
+#define LOCK_WAIT_MS 2000    /* a run that was signalled may take that long to end */
+#define POLL_MS 10
 
 struct sc_cursor {
 	char *path, *lock_path, *id_path;
@@ -164,8 +165,7 @@ static int await_command(const struct sc_cursor *c, struct sc_err *err)
 	pid_t pid = pread(c->lock_fd, lent, sizeof(lent) - 1, 0) > 0 ? (pid_t)strtol(lent, NULL, 10)
 								     : 0;
 
-	for (int ms = 0; pid > 0 && identify(pid, now) && !strcmp(now, lent);
-	     ms += COMMAND_POLL_MS) {
+	for (int ms = 0; pid > 0 && identify(pid, now) && !strcmp(now, lent); ms += POLL_MS) {
 		if (ms >= COMMAND_WAIT_MS) {
 			sc_err_set(err, SC_E_BUSY, "cannot use",
 				   "the command of an earlier run is still running, as process %d",
@@ -174,7 +174,7 @@ static int await_command(const struct sc_cursor *c, struct sc_err *err)
 			sc_err_next(err, "try again when it has ended, or stop it");
 			return SC_E_BUSY;
 		}
-		poll(NULL, 0, COMMAND_POLL_MS);
+		poll(NULL, 0, POLL_MS);
 	}
 	return 0;
 }
@@ -191,10 +191,13 @@ static int lock(struct sc_cursor *c, struct sc_err *err)
 	if (c->lock_fd < 0)
 		return named(err, errno == EACCES ? SC_E_NOAUTH : SC_E_CANTCREAT, errno,
 			     "cannot open", c->lock_path);
-	if (flock(c->lock_fd, LOCK_EX | LOCK_NB) == 0)
-		return await_command(c, err);
-	if (errno != EWOULDBLOCK)
-		return named(err, SC_E_IO, errno, "cannot lock", c->lock_path);
+	for (int ms = 0; ms < LOCK_WAIT_MS; ms += POLL_MS) {
+		if (flock(c->lock_fd, LOCK_EX | LOCK_NB) == 0)
+			return await_command(c, err);
+		if (errno != EWOULDBLOCK)
+			return named(err, SC_E_IO, errno, "cannot lock", c->lock_path);
+		poll(NULL, 0, POLL_MS);
+	}
 	sc_err_set(err, SC_E_BUSY, "cannot use", "another process is using it");
 	sc_err_on(err, "cursor file", c->path);
 	return sc_err_next(err,

@@ -94,6 +94,18 @@ at() { [[ $(cat c) == "$1" ]]; }
 	[[ $(job -n 1) == 9 ]]
 }
 
+@test "a run that starts while the previous one is ending waits for it" {
+	for total in 9 10 11; do
+		start job sc-log read t -c c --follow --exec 'trap "" TERM; echo started; sleep 0.2' --exec-rows 100
+		wait_for has job.out started
+		kill "$pid"
+		job >/dev/null
+		await job
+		at $((total - 1))
+		add "$total" "$total"
+	done
+}
+
 @test "--follow runs the command for new rows, and keeps a second run out" {
 	start job sc-log read t -c c -p --follow --where '. != 10' --exec cat
 	wait_for at 8
