@@ -105,3 +105,11 @@ generated() { # GENERATOR COLUMNS
 	sed -i '1s/^/\xef\xbb\xbf/; s/$/\r/' t/log.json
 	sc-log append t <<<1
 }
+
+@test "a loader with --create --schema keeps working after a column was added" {
+	echo '{"n":1}' | sc-log schema >first
+	echo '{"n":1}' | sc-log append -q --create --schema first loaded
+	printf '%s\n' '{"n":1}' '{"n":1,"note":"a"}' | sc-log schema | sc-log migrate -q loaded --schema -
+	run -0 sc-log append --create --schema first loaded <<<'{"n":2}'
+	[[ $output == '[2,{"n":2,"note":null}]' ]]
+}
