@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
-# Healthy cron jobs. Each must print its rows, write nothing to standard error with -q, and leave logs that pass the check.
-# To add a job, add a line `healthy ROWS COMMAND`. Every new warning gets its nearest healthy look-alike here.
+# Healthy commands in special circumstances. Each must print its rows, write nothing to standard error with -q, and leave logs that pass
+# the check. Every new warning gets its nearest healthy look-alike here, as a line `healthy ROWS COMMAND`. The look-alikes of refusals
+# are in the table of jobs that healthy-jobs.bash describes.
 # shellcheck disable=SC2016,SC2154 # the jobs expand their own variables, and common.bash sets url
 
 load ../lib/common
