@@ -42,7 +42,6 @@ void sc_bridge_sent_cursor(struct sc_bridge *b); /* in a reply */
 void sc_bridge_message(struct sc_bridge *b, struct sc_span message, bool is_envelope);
 void sc_bridge_event_id(struct sc_bridge *b, struct sc_span id);
 void sc_bridge_stored_id(struct sc_bridge *b, struct sc_span id); /* before the first connection */
-bool sc_bridge_has_error(const struct sc_bridge *b); /* a message looks like the feed's complaint */
 /* Also for stored rows, before the first connection. Both cursors are JSON. */
 void sc_bridge_new_row(struct sc_bridge *b, struct sc_span former, struct sc_span cursor);
 void sc_bridge_known_row(struct sc_bridge *b, bool is_last_stored);
@@ -53,6 +52,9 @@ void sc_bridge_gap(struct sc_bridge *b); /* across the outage; it outweighs all 
 /* WAS_BRIEF: the connection, which had a cursor of --resume, ended at once. */
 void sc_bridge_ended(struct sc_bridge *b, bool was_brief);
 
+/* Whether MESSAGE looks like the feed's complaint. */
+bool sc_bridge_shows_error(struct sc_span message, bool is_envelope);
+bool sc_bridge_is_confirmed(const struct sc_bridge *b); /* the current connection's replay */
 /* The connection has shown nothing about its cursor, so the next one's evidence holds for both. */
 bool sc_bridge_is_undecided(const struct sc_bridge *b);
 /*

@@ -15,6 +15,8 @@
 #include "log/intake/intake.h"
 #include "log/report/outages.h"
 
+#define SC_EVENT_NAME_KEY "$event" /* the member for the name of a server-sent event */
+
 /* Each appends one mark to OUT, and returns 0 or SC_E_NOMEM. */
 /* A note that holds once the next ROWS rows are stored. One that is too long is dropped. */
 int sc_mark_note(struct sc_bytes *out, uint64_t rows, struct sc_span name, struct sc_span value);
@@ -72,6 +74,8 @@ struct sc_ledger {
 /* LEDGER is zero. Completes IN. If that has a source, no capture is reported. */
 void sc_ledger_init(struct sc_ledger *ledger, struct sc_log **log, struct sc_feed_report *report,
 		    struct sc_intake_options *in);
+/* Whether the log has a schema without a column for SC_EVENT_NAME_KEY. */
+bool sc_ledger_lacks_name(const struct sc_ledger *ledger);
 void sc_ledger_start(struct sc_ledger *ledger); /* once the log is open */
 int sc_ledger_flush(struct sc_ledger *ledger,
 		    struct sc_err *err); /* after the intake, whatever its result */

@@ -1,4 +1,6 @@
 /* capture/monitor.c: the metrics file and the progress line. Both omit the URL, which may be secret. */
+#include <poll.h>
+
 #include "base/clock.h"
 #include "capture/capture_internal.h"
 #include "cli/meter.h"
@@ -115,13 +117,30 @@ static int start_meter(struct sc_capture *c, struct sc_err *err)
 	return rc;
 }
 
+static int open_file(struct sc_capture *c, struct sc_err *err)
+{
+	struct sc_feed_monitor *m = &c->monitor;
+	const int64_t begun_us = sc_mono_us(), for_ms = c->o->for_ms;
+	const int64_t limit_ms = for_ms < 0 ? SC_PREDECESSOR_WAIT_MS
+					    : MIN(for_ms, SC_PREDECESSOR_WAIT_MS);
+	int rc;
+
+	while ((rc = sc_metrics_file_open(&m->file, c->o->metrics_file, err)) == SC_E_BUSY &&
+	       m->waited_ms < limit_ms) {
+		sc_err_clear(err);
+		(void)poll(NULL, 0, SC_PREDECESSOR_POLL_MS);
+		m->waited_ms = (sc_mono_us() - begun_us) / 1000;
+	}
+	return rc;
+}
+
 int sc_feed_monitor_init(struct sc_capture *c, struct sc_err *err)
 {
 	int rc = sc_meter_runs() ? start_meter(c, err) : 0;
 
 	if (rc < 0 || !c->o->metrics_file)
 		return rc;
-	rc = sc_metrics_file_open(&c->monitor.file, c->o->metrics_file, err);
+	rc = open_file(c, err);
 	if (rc == 0)
 		rc = sc_timer_new(c->pipe.loop, on_due, c, &c->monitor.timer, err);
 	if (rc == 0)

@@ -47,7 +47,7 @@ static void take_message(struct sc_feed_connection *from, struct sc_client_messa
 {
 	struct sc_err err;
 
-	if (sc_feed_stream_add_name(from, &message.payload, &err) < 0)
+	if (sc_feed_event_name_for_rows(from, &message.payload, &err) < 0)
 		give_up(from, &err);
 	else if (from->o->standby)
 		sc_feed_standby_take(from, &message);

@@ -130,13 +130,16 @@ static int add_to_key(void *arg, struct sc_span result, struct sc_err *err)
 }
 
 /* 0 if it has none. */
-static uint64_t key_of(struct sc_feed_standby *s, struct sc_span message)
+static uint64_t key_of(struct sc_feed_connection *from, struct sc_span message)
 {
+	struct sc_feed_standby *s = &from->capture->standby;
 	struct sc_err ignored;
 	uint64_t key = 0;
 
 	if (!s->key.jq)
 		return XXH3_64bits(message.data, message.len);
+	if (sc_feed_event_name_for(from, from->o->standby_key, &message, &ignored) < 0)
+		return 0;
 	return sc_feed_program_run(&s->key, message, add_to_key, &key, &ignored) < 0 ? 0 : key;
 }
 
@@ -156,7 +159,7 @@ void sc_feed_standby_take(struct sc_feed_connection *from, const struct sc_clien
 	if (is_direct)
 		sc_feed_rows_take(c, &m, true);
 	seen = (struct sc_watch_message){
-		.key = key_of(&c->standby, m.payload),
+		.key = key_of(from, m.payload),
 		.payload = m.payload,
 		.is_row = is_direct ? c->line_count > 0
 				    : sc_mapper_gives_row(c->mapper, m.payload, m.binary),

@@ -35,7 +35,8 @@ int sc_feed_writer_start(struct sc_loop *loop, const struct sc_feed_writer_optio
 			 struct sc_feed_writer **ret_writer, struct sc_err *err);
 /* For the lines and marks. After a failure, the pipe has no reader. */
 int sc_feed_writer_fd(const struct sc_feed_writer *writer);
-bool sc_feed_writer_has_fixed_schema(const struct sc_feed_writer *writer); /* at `ready` */
+/* At `ready`: the log would refuse a row with SC_EVENT_NAME_KEY. */
+bool sc_feed_writer_refuses_name(const struct sc_feed_writer *writer);
 uint64_t sc_feed_writer_refused(const struct sc_feed_writer *writer); /* rows so far */
 uint64_t sc_feed_writer_receipts(const struct sc_feed_writer *writer);
 /*

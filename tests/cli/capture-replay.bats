@@ -91,10 +91,10 @@ check_later() {
 @test "event ids confirm a replay only if they are consecutive integers" {
 	ids_give recorded '1 2' '3'
 	ids_give recorded '1 - 2 -' '- 3'
-	ids_give unconfirmed '1 2' '4 5'
-	ids_give unconfirmed '1' '1 2'
-	ids_give unconfirmed '7 7' '8'
-	ids_give unconfirmed '1700000000:0' '1700000001:0'
+	ids_give missed '1 2' '4 5'
+	ids_give missed '1' '1 2'
+	ids_give missed '7 7' '8'
+	ids_give missed '1700000000:0' '1700000001:0'
 	ids_give missed '-' '1'
 }
 
@@ -163,9 +163,9 @@ skip_ids_with() {
 	stop follower
 
 	skip_ids_with 'Connection: close'
-	periods unconfirmed recorded
+	periods missed recorded
 	skip_ids_with 'Content-Length: 999'
-	periods unconfirmed
+	periods missed
 
 	rm -r t
 	sc-capture --resume '.[0]' --map 'select(.[0])' --sequence '.[1]' --log t -n 3 --retry-wait 10ms --source-cmd '

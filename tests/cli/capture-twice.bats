@@ -27,12 +27,12 @@ holds() { [[ $(sc-log read t --payload | xargs) == "$*" ]]; }
 	feed text 1
 	start first sc-capture "$url" --log t
 	wait_for holds 1
-	run -75 sc-capture "$url" --log t -n 1 --header 'X-Account: 2'
+	run -75 sc-capture "$url" --log t --for 10ms --header 'X-Account: 2'
 	sc-capture "$url" --log u -n 1 --header 'X-Account: 2'
 	sc-capture "$url" --log t -n 1 --map '. + 1'
 	start other sc-capture "$url/other" --log t
 	wait_for holds 1 2 1
-	run -75 sc-capture "$url/other" --log t -n 1
+	run -75 sc-capture "$url/other" --log t --for 10ms
 	sc-log check t
 }
 
