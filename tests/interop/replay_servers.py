@@ -17,15 +17,19 @@ def check_reports(scenario: Scenario, has_sequence: bool) -> None:
     assert len(scenario.missing()) >= FEW + MANY
     share = info["recorded"]["last_day"]
     assert share["percent"] < 100
-    replay = run("sc-catchup", "--contiguous", "t")
-    assert replay.returncode == 0
-    assert "unconfirmed replay" in replay.stderr
+    if isinstance(scenario.source, ForgetfulNtfy):
+        replay = run("sc-catchup", "--contiguous", "t")
+        assert replay.returncode == 0
+        assert "unconfirmed replay" in replay.stderr
     if has_sequence:
         assert confirmed
         for outage in info["outages"]:
-            if outage.get("resumed"):
+            if outage["kind"] != "gap" and outage.get("ended") and outage["next_offset"] > 1:
                 after = outage["next_offset"] - 1
                 assert (outage in confirmed) == (rows[after] == rows[after - 1] + 1), outage
+    elif isinstance(scenario.source, Nchan):
+        assert not any(outage.get("resumed") for outage in info["outages"])
+        assert run("sc-log", "check", "--max-missed", "1ms", "t").returncode != 0
     else:
         assert not confirmed
         assert share["unconfirmed_ms"] == share["resumed_ms"] > 0

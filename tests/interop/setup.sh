@@ -25,6 +25,7 @@
 #     journal    journal/                      the same: journalctl and systemd-journald
 #     nats       nats/                         the same: nats-server
 #     centrifuge centrifuge/                   Go modules: centrifuge/go.sum; Go from conda-forge
+#     r3labs     r3labs/                       the same: r3labs/go.sum
 #     kubernetes kubernetes/                   conda-forge; with etcd
 #     ntfy       ntfy/                         conda-forge
 #     toolchain  toolchain/, libcurl-8.14.1/   conda-forge
@@ -38,7 +39,7 @@
 #     java       java/                         Maven Central: java/jars.txt; needs mvn
 #
 # "quick" is venv, wsmsg and node, which need no micromamba. Without an argument, all sets but jq and those of the
-# release tier (autobahn, toolchain, java, glibc, compose, centrifuge, kubernetes, dataframes) are installed.
+# release tier (autobahn, toolchain, java, glibc, compose, centrifuge, r3labs, kubernetes, dataframes) are installed.
 # A set that is up to date is left alone and needs no network.
 set -euo pipefail
 
@@ -272,6 +273,7 @@ install_set() {
 		;;
 	porcupine) go_set porcupine cluster/linearizable 1.24.13 ;;
 	centrifuge) go_set centrifuge centrifuge 1.26.3 ;;
+	r3labs) go_set r3labs r3labs 1.24.13 ;;
 	s3)
 		install_set seaweedfs
 		overlay_set moto
@@ -307,7 +309,7 @@ install_set() {
 	*)
 		echo "$0: no set is named '$1'; use quick, venv, python, wsmsg, socketio, clickhouse, node, durable, yjs, s3," \
 			"seaweedfs, minio, porcupine, autobahn, promtool, mosquitto, toolchain, glibc, compose, rclone, etcd," \
-			"nchan, proxies, journal, nats, centrifuge, kubernetes, ntfy, postgresql, dataframes, lmdb, jq or java" >&2
+			"nchan, proxies, journal, nats, centrifuge, r3labs, kubernetes, ntfy, postgresql, dataframes, lmdb, jq or java" >&2
 		exit 64
 		;;
 	esac
