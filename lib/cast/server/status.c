@@ -26,6 +26,9 @@ __asm__(".pushsection .rodata\n"
 	".hidden sc_status_html\n"
 	"sc_status_html:\n"
 	".incbin \"lib/cast/server/status.html\"\n"
+	".ascii \"<script>\"\n"
+	".incbin \"lib/cast/server/status.js\"\n"
+	".ascii \"</script>\"\n"
 	".byte 0\n"
 	".popsection");
 extern const char sc_status_html[];
