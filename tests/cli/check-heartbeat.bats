@@ -53,6 +53,20 @@ requested() { sed -n 's|.*"GET /\(.*\) HTTP.*|\1|p' monitor.err | xargs; }
 	[[ -z $output && $(requested) == 'any ok any ok' ]]
 }
 
+@test "two lists or programs for the channels stop the heartbeat, in one variable or in both" {
+	echo 1 >present
+	echo 2 >absent
+	export SC_LOG_OPTIONS='--max-age 5000d --channel . --expect present'
+	SC_LOG_OPTIONS="--expect absent $SC_LOG_OPTIONS" run -64 sc-log check t
+	[[ $output == *'SC_LOG_OPTIONS has two different values for --expect'* ]]
+	SC_CHECK_OPTIONS='--expect absent' run -64 "$script" -- t
+	[[ $output == *'specify it once'*SC_CHECK_OPTIONS* ]]
+	SC_CHECK_OPTIONS='--channel .s' run -64 "$script" -- t
+	[[ -z $(requested) ]]
+	SC_CHECK_OPTIONS='--max-age 1ms --channel . --expect present' run -0 "$script" -- t
+	[[ $(requested) == 'any ok' ]]
+}
+
 @test "a request for help is no passed check" {
 	for option in -h --help --version; do
 		run -0 "$script" t "$option"
