@@ -9,6 +9,7 @@
 
 #include "archive/compare/losses.h"
 #include "archive/side/refused_internal.h"
+#include "base/owner.h"
 #include "log/report/side.h"
 
 #define PIECE_BYTES (1U << 20)
@@ -234,7 +235,7 @@ static int upload_privately(struct sync *s, struct sc_side_file *file, struct sc
 	const size_t first = s->now.count;
 	int rc;
 
-	if (fstat(fileno(file->stream), &s->original) < 0)
+	if (sc_owner_stat_file(fileno(file->stream), &s->original) < 0)
 		return sc_err_sys(err, SC_E_IO, errno, SC_PIECES_TRIED);
 	rc = upload_file(s, file, err);
 	if (!s->foresees)
