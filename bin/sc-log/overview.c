@@ -56,6 +56,8 @@ const char *verdict_backup(const struct verdict *v, char ret_text[DISPLAY_SIZE])
 		return DISPLAY_UNKNOWN;
 	if (h->problems[SC_PROBLEM_LOST])
 		return "incomplete";
+	if (sc_health_is_archive_unseen(h))
+		return DISPLAY_UNKNOWN;
 	if (h->problems[SC_PROBLEM_ARCHIVE] || h->archive.problem)
 		return "failing";
 	if (!h->archive.has_archive)

@@ -72,6 +72,15 @@ int64_t sc_timeline_known_until_us(const struct sc_log *log, const struct sc_hea
 	return is_working ? now_us : MIN(health->state.last_us, now_us);
 }
 
+/* The wait of a new log for its first row is no outage, unless its capture has ended or cannot connect. */
+static bool is_first_wait(const struct timeline *t, const struct sc_outage *outage)
+{
+	if (outage->ended_us)
+		return sc_outage_precedes_log(outage);
+	return outage->next_offset == 1 && t->health->capture_runs &&
+	       t->health->levels[SC_PROBLEM_CAPTURE] != SC_HEALTH_CRITICAL;
+}
+
 /* Every capture begins with an outage, so the first line shows since when they are recorded. */
 static int read_outages(struct timeline *t)
 {
@@ -86,6 +95,10 @@ static int read_outages(struct timeline *t)
 	     rc == 0 && sc_outages_next(&rest, &outage);) {
 		if (!outage.ended_us && t->health->retired)
 			continue;
+		if (!t->known_us && is_first_wait(t, &outage)) {
+			t->known_us = outage.ended_us;
+			continue;
+		}
 		if (!t->known_us && !outage.copied)
 			t->known_us = outage.began_us;
 		if (!outage.ended_us)

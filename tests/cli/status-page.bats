@@ -71,3 +71,16 @@ has_metric() { get /metrics >metrics && grep -qx "sc_stream_$1" metrics; }
 		[[ $(get "/stats?$query" -H 'Authorization: Bearer reader') == *private* ]]
 	done
 }
+
+@test "a new log's wait for its first row is no outage, but the end of its capture is" {
+	start feed "$SC_TESTS/cli/peer.py" run 'until [ -e send ] || [ ! -e feed.out ]; do sleep 0.02; done' text 1
+	wait_for test -s feed.out
+	start capture sc-capture "ws://127.0.0.1:$(head -n 1 feed.out)/" --log new
+	wait_for test -s new/.status/capture
+	serve server new
+	wait_for holds detail=new '.timeline | .events == [] and .known == null'
+	touch send
+	wait_for holds detail=new '.timeline | .events == [] and .known != null'
+	stop capture KILL
+	wait_for holds detail=new '[.timeline.events[].kind] == ["open"]'
+}

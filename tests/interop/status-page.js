@@ -152,8 +152,8 @@ const scenarios = {
 	async timeline(page) {
 		await page.goto(`${home}#stream=month`);
 		await shows(page, '#day-summary', /^1 outage \(3 h\), 1 gap$/);
-		await shows(page, '#month-summary', /^3 outages \(2 d\), 1 gap, 1 loss, \d+ d unknown$/);
-		assert.deepEqual(await page.locator('#events b').allTextContents(), ['Gap', 'Outage', 'Outage', 'Loss', 'Outage']);
+		await shows(page, '#month-summary', /^2 outages \(2 d\), 1 gap, 1 loss, \d+ d unknown$/);
+		assert.deepEqual(await page.locator('#events b').allTextContents(), ['Gap', 'Outage', 'Outage', 'Loss']);
 		await shows(page, '#events li', /UTC, 3 h No capture was connected, before offset 8/);
 		await shows(page, '#health', 'Critical');
 		await shows(page, '#notice li:first-child', /^Critical month: /);

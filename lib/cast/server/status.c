@@ -144,8 +144,11 @@ static void put_summary(struct sc_jsonw *w, const struct sc_host *host)
 		sc_jsonw_i64(w, "verified_ms", storage->verified_age_us[SC_RETAIN_LOCAL] / 1000);
 	}
 	if (storage->archive.has_archive) {
-		if (storage->archive.problem == SC_CAUSE_LOST)
+		if (storage->archive.problem == SC_CAUSE_LOST ||
+		    storage->health.problems[SC_PROBLEM_LOST])
 			sc_jsonw_bool(w, "archive_lost", true);
+		if (sc_health_is_archive_unseen(&storage->health))
+			sc_jsonw_bool(w, "archive_unseen", true);
 		if (storage->archive.problem)
 			sc_jsonw_str(w, "archive_problem", sc_archive_problem(&storage->archive));
 		if (storage->archive.bytes)
@@ -164,6 +167,7 @@ static void put_overview(struct sc_jsonw *w, const struct sc_app *app, const str
 	sc_jsonw_i64(w, "time_ms", sc_wall_us() / 1000);
 	sc_jsonw_i64(w, "uptime_ms", (sc_wall_us() - app->started_us) / 1000);
 	sc_jsonw_bool(w, "tokens", sc_service_needs_token(&app->service));
+	sc_jsonw_bool(w, "has_prefix", !(grant->everywhere & SC_MAY_READ));
 	sc_directory_stats(app->directory, grant, w);
 	sc_maintain_stats(app->maintain, grant, w);
 	sc_jsonw_array(w, "streams");
@@ -359,4 +363,6 @@ void sc_status_refuse(struct sc_app *app, const struct sc_request *request, stru
 		serve_page(app, reply->status, reply);
 	else if (wants_data(request) && reply->status == 401)
 		reply->fields = CHALLENGE;
+	else if (wants_data(request) && reply->status == 503) /* another token may still work */
+		reply->fields = "Retry-After: 1\r\n" CHALLENGE;
 }

@@ -68,12 +68,18 @@ function shellQuote(word) {
   return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`
 }
 
-// The server never decodes a stream's name, so it is not percent-encoded here.
+// The server first looks for a name as it is sent, so the commands do not percent-encode it.
 function subscribeCommand(stream) {
   const words = ['sc-sub', shellQuote(base.replace(/^http/, 'ws') + stream.name)]
   if (stream.durable) words.push('--last 10')
   if (server.tokens) words.push('--token-file TOKEN_FILE')
   return words.join(' ')
+}
+
+// The token goes through a pipe, where ps cannot show it. With -g, curl leaves brackets alone.
+function retireCommand({ name }) {
+  const request = `${/[[\]{}]/.test(name) ? '-g ' : ''}-X DELETE ${shellQuote(`${base}${name}/consumers/NAME`)}`
+  return server.tokens ? `sed 's/^/Authorization: Bearer /' TOKEN_FILE | curl -H @- ${request}` : `curl ${request}`
 }
 
 const isSilent = ({ retired, age_ms, started_us }) =>
@@ -109,12 +115,14 @@ function lagLabel(rows) {
   return [compact(rows), rows > LAG_ROWS ? 'warn' : '']
 }
 
-function archiveLabel({ error, archive_lost, archive_problem, unarchived_rows, unarchived_ms, problems }) {
+function archiveLabel({ error, health, archive_lost, archive_problem, archive_unseen, unarchived_rows, unarchived_ms, problems }) {
   if (error) return ['error', 'bad']
   if (archive_lost) return ['rows missing', 'bad']
   if (archive_problem) return ['refused', 'bad']
   if (problems.some(({ kind }) => kind === 'maintenance')) return ['failing', 'bad']
   if (unarchived_rows === undefined) return [NONE, 'muted']
+  if (archive_unseen) return ['not seen', 'warn']
+  if (health === 'unknown') return ['unknown', 'muted']
   if (unarchived_rows === 0) return ['up to date', 'good']
   return [`${formatDuration(unarchived_ms)} behind`, unarchived_ms > UNARCHIVED_MS ? 'warn' : '']
 }
@@ -131,6 +139,8 @@ function describeArchive(stream) {
   if (stream.archive_lost) return 'Rows are missing from the archive. Run sc-seal for details.'
   if (stream.archive_problem) return `Archiving has stopped: ${stream.archive_problem}. Run sc-seal for details.`
   if (stream.unarchived_rows === undefined) return 'No archive. See sc-seal(1).'
+  if (stream.archive_unseen) return 'The server cannot see the archive, so its state is not known.'
+  if (stream.health === 'unknown') return 'The archive state is not known.'
   if (stream.unarchived_rows === 0) return 'Every row is archived.'
   return `${formatRows(stream.unarchived_rows)} not archived; the oldest is ${formatDuration(stream.unarchived_ms)} old.`
 }
@@ -224,7 +234,7 @@ const streamLinks = () => [...$('streams').querySelectorAll('a')]
 const focusList = () => $('streams').querySelector('[tabindex="0"]')?.focus()
 
 // It ends at the server's time, so that the rows share one axis, and an outdated timeline ends in an unknown period.
-function drawDay(strip, { timeline }) {
+function drawDay(strip, timeline) {
   if (timeline) drawStrip(strip, timeline, timeline.windows[0], server.time_ms)
   else strip.replaceChildren(create('i', '', 'unknown'))
   strip.title = `Last 24 hours: ${timeline ? describeWindow(timeline, timeline.windows[0]) : 'not known yet'}`
@@ -232,10 +242,12 @@ function drawDay(strip, { timeline }) {
 
 function drawStreamRow(row, stream) {
   const [name, trend, rate, age, subscribers, lag, size, archive] = row.cells
-  const [link, day] = name.children
+  const [link, outage, day] = name.children
+  const timeline = presentTimeline(stream)
+  outage.hidden = !openOutage(timeline)
   row.classList.toggle('durable', stream.durable)
   day.hidden = !stream.durable
-  drawDay(day, stream.cached)
+  drawDay(day, timeline)
   setText(link, formatName(stream.name), LEVELS[stream.health][1])
   link.title = stream.name
   link.href = `#${new URLSearchParams({ stream: stream.name })}`
@@ -248,6 +260,12 @@ function drawStreamRow(row, stream) {
   else setText(lag, compact(largestLag(stream)), isLagging(stream) ? 'warn' : '')
   setText(size, formatBytes(localBytes(stream)))
   setText(archive, ...archiveLabel(stream))
+}
+
+function describeEmptyList(filter) {
+  if (streams.size) return `No stream matches “${filter}”.`
+  if (server.has_prefix) return 'This token is limited by prefix, and no stream matches it. To see other streams, sign in with another token.'
+  return 'No streams yet. Run “sc-log create DIR/NAME” in the served directory, and the log appears here.'
 }
 
 function drawList() {
@@ -274,8 +292,7 @@ function drawList() {
 
   $('list-axis').hidden = !shown.some(stream => stream.durable)
   $('empty').hidden = matches.length > 0
-  setText($('empty'), streams.size ? `No stream matches “${filter}”.`
-    : 'No streams yet. Run “sc-log create DIR/NAME” in the served directory, and the log appears here.')
+  setText($('empty'), describeEmptyList(filter))
   $('pager').hidden = matches.length <= PAGE_STREAMS
   $('previous').disabled = pageIndex === 0
   $('next').disabled = first + shown.length === matches.length
@@ -304,11 +321,20 @@ function drawStandby(standby) {
   setText($('standby'), `${standby.ready ? 'ready' : 'not ready'}, ${switches}`, standby.ready ? 'good' : 'warn')
 }
 
+// An outage is no problem of the check, so the level stays, but it is not shown in green.
+function drawHealth(stream) {
+  const outage = openOutage(presentTimeline(stream))
+  const [label, tone] = LEVELS[stream.health]
+  setText($('health'), label, outage && tone === 'good' ? '' : tone)
+  $('outage').hidden = !outage
+  if (outage) setText($('outage'), `Outage for ${formatDuration(outage.span[1] - outage.span[0])}: no capture is listening`)
+}
+
 function drawSelected() {
   const stream = streams.get(selected.name)
   const { peak, spanMs } = drawChart($('chart'), stream.history)
   setText($('name'), formatName(stream.name))
-  setText($('health'), ...LEVELS[stream.health])
+  drawHealth(stream)
   setText($('rate'), formatRate(stream.rate))
   setText($('age'), ...ageLabel(stream, ' ago'))
   drawStandby(stream.standby_connection)
@@ -328,7 +354,7 @@ function drawSelected() {
     setText(label, formatBytes(bytes))
   })
   drawConsumers(stream.consumers)
-  setText($('retire'), `curl -X DELETE ${shellQuote(`${base}${stream.name}/consumers/NAME`)}`)
+  setText($('retire'), retireCommand(stream))
   drawTailState()
 }
 
@@ -346,6 +372,21 @@ function drawConsumers(consumers) {
 }
 
 // The timeline; lib/health/timeline.h describes its data.
+
+const openOutage = timeline => timeline?.events.find(({ kind }) => kind === 'open')
+
+// The server renews a timeline only now and then, and an open outage has grown since.
+function presentTimeline({ cached }) {
+  if (!openOutage(cached.timeline) || server.time_ms <= cached.timeline.until_ms) return cached.timeline
+  const timeline = structuredClone(cached.timeline)
+  for (const { outage, length_ms } of timeline.windows) {
+    outage.ms = Math.min(outage.ms + server.time_ms - timeline.until_ms, length_ms)
+    outage.spans.at(-1)[1] = server.time_ms
+  }
+  if (timeline.known) timeline.known[1] = server.time_ms
+  timeline.until_ms = openOutage(timeline).span[1] = server.time_ms
+  return timeline
+}
 
 function createMark(className, span, startMs, lengthMs, minPx = 0) {
   const [from, until] = span.map(ms => Math.max(0, 100 * (ms - startMs) / lengthMs))
@@ -454,8 +495,10 @@ function acceptDetail(detail) {
   const problems = problemsOf(detail)
   const remark = detail.tail_error ?? (problems.length ? '' : silence)
   setProblems($('problem'), remark ? [...problems, { text: remark }] : problems)
-  drawTimeline(detail.timeline)
-  streams.get(detail.name).cached.timeline = detail.timeline
+  const stream = streams.get(detail.name)
+  stream.cached.timeline = detail.timeline
+  drawTimeline(presentTimeline(stream))
+  drawHealth(stream)
   setText($('first-offset'), detail.first_offset ?? NONE)
   setText($('end-offset'), detail.end_offset ?? NONE)
   setText($('peer-count'), subscribers > slowest.length
@@ -490,13 +533,26 @@ function setToken(value) {
   poll()
 }
 
-async function request(query, signal) {
+function fetchWithToken(url) {
   const tokenBytes = String.fromCharCode(...new TextEncoder().encode(token))
-  const response = await fetch(`${base}stats?${query}`, {
+  return fetch(url, {
     headers: token ? { Authorization: `Bearer ${tokenBytes}` } : {},
     signal: AbortSignal.timeout(TIMEOUT_MS),
   })
-  if (!response.ok) throw Object.assign(new Error(response.statusText), { status: response.status })
+}
+
+// sc-serve gives its reasons as plain text. A proxy's error is usually a whole page.
+async function readRefusal(response) {
+  const { status, headers } = response
+  const reason = headers.get('Content-Type')?.startsWith('text/plain') ? (await response.text()).trim() : ''
+  return Object.assign(new Error(response.statusText), {
+    status, reason, needsToken: status === 401 || status === 403 || headers.has('WWW-Authenticate'),
+  })
+}
+
+async function request(query, signal) {
+  const response = await fetchWithToken(`${base}stats?${query}`)
+  if (!response.ok) throw await readRefusal(response)
   const body = await response.json()
   signal.throwIfAborted()
   return body
@@ -530,18 +586,18 @@ function withHistory(stream, ms) {
   return { ...stream, count, rate, history: [...old.history.filter(point => ms - point.ms <= CHART_MS), { ms, rate }] }
 }
 
-function showConnection(label, tone, notices = []) {
+function showConnection(label, tone, notices, needsToken = false) {
   setText($('connection'), label, tone)
   setProblems($('notice'), notices)
   $('main').hidden = !server
   $('main').classList.toggle('stale', tone === 'bad')
-  $('login').hidden = true
+  $('login').hidden = !needsToken
   $('logout').hidden = !server || !token
   const state = tone === 'good' ? LEVELS[notices[0]?.level]?.[0] : label // the worst is first
   document.title = `${state ? `${state} · ` : ''}sc-serve · ${location.host}`
 }
 
-function describeProblems({ unavailable_logs, maintenance, time_ms }) {
+function describeProblems({ unavailable_logs, maintenance, time_ms, has_prefix }) {
   const requested = requestedName()
   const offsetMs = time_ms - Date.now()
   const problems = unavailable_logs.map(({ name, reason }) => ({ level: 'critical', text: `${name} cannot be served: ${reason}` }))
@@ -555,7 +611,9 @@ function describeProblems({ unavailable_logs, maintenance, time_ms }) {
   if (Math.abs(offsetMs) > CLOCK_MS) {
     lines.push(`The server's clock is ${formatDuration(Math.abs(offsetMs))} ${offsetMs > 0 ? 'ahead of' : 'behind'} this browser's.`)
   }
-  if (requested !== null && !streams.has(requested)) lines.push('The stream in this address is not served.')
+  if (requested !== null && !streams.has(requested)) {
+    lines.push(`The stream in this address is not served${has_prefix ? ', or this token may not read it' : ''}.`)
+  }
   return [...problems, ...lines.map(text => ({ text }))]
 }
 
@@ -567,20 +625,24 @@ function acceptOverview(overview) {
   draw()
 }
 
-function showLogin(status) {
-  server = selected = null
-  setText($('server'), '')
-  showConnection('Token required', 'warn')
-  const reason = status === 403 ? 'This token has no read permission.' : 'The server does not accept this token.'
-  setText($('login-error'), token ? reason : '')
-  $('login').hidden = false
-  $('token').focus()
+function describeFailure({ status, reason }) {
+  if (status === 401) return 'The server does not accept this token.'
+  if (status === 403) return 'This token has no read permission.'
+  return status ? `The server responded with HTTP status ${status}${reason && `: ${reason}`}.` : 'The server is not responding.'
 }
 
-function showFailure({ status }) {
-  const reason = status ? `The server responded with HTTP status ${status}.` : 'The server is not responding.'
+function showLogin(error) {
+  const wasHidden = $('login').hidden
+  server = selected = null
+  setText($('server'), '')
+  showConnection('Token required', 'warn', [], true)
+  setText($('login-error'), token ? describeFailure(error) : '')
+  if (wasHidden) $('token').focus()
+}
+
+function showFailure(error) {
   const age = server ? ` The figures below are from ${server.received.toLocaleTimeString()}.` : ''
-  showConnection('Disconnected', 'bad', [{ text: `${reason}${age} Retrying…` }])
+  showConnection('Disconnected', 'bad', [{ text: `${describeFailure(error)}${age} Retrying…` }])
 }
 
 // Replaces the running poll loop. A hidden tab sends no requests.
@@ -597,8 +659,10 @@ async function poll() {
       await renewTimelines(signal)
     } catch (error) {
       if (signal.aborted) return
-      if (error.status === 401 || error.status === 403) return showLogin(error.status)
-      showFailure(error)
+      if (error.needsToken) showLogin(error)
+      else showFailure(error)
+      // After any other status, as while the token file is unusable, the same token may work again.
+      if (error.status === 401 || error.status === 403) return
     }
     await new Promise(resolve => setTimeout(resolve, POLL_MS))
   }
@@ -609,6 +673,12 @@ async function poll() {
 function showPage(index) {
   pageIndex = index
   drawList()
+}
+
+// On a small screen, the pager is far below the first row.
+function turnPage(step) {
+  showPage(pageIndex + step)
+  if ($('list').getBoundingClientRect().top < 0) $('list').scrollIntoView()
 }
 
 function navigate(hash) {
@@ -632,6 +702,18 @@ async function copyCommand() {
   setTimeout(() => setText($('copy'), 'Copy'), 2000)
 }
 
+// A link cannot send the token, so the page requests the text, and the browser shows that copy.
+async function openWithToken(event) {
+  if (!server || !token) return
+  event.preventDefault()
+  try {
+    const response = await fetchWithToken(event.target.href)
+    location.assign(URL.createObjectURL(new Blob([await response.text()], { type: 'text/plain; charset=utf-8' })))
+  } catch (error) {
+    showFailure(error)
+  }
+}
+
 function handleKey(event) {
   if (!server || event.ctrlKey || event.metaKey || event.altKey) return
   const links = streamLinks()
@@ -647,8 +729,8 @@ function handleKey(event) {
 }
 
 $('filter').oninput = $('sort').onchange = () => showPage(0)
-$('previous').onclick = () => showPage(pageIndex - 1)
-$('next').onclick = () => showPage(pageIndex + 1)
+$('previous').onclick = () => turnPage(-1)
+$('next').onclick = () => turnPage(1)
 $('back').onclick = () => navigate('')
 $('copy').onclick = copyCommand
 $('logout').onclick = () => setToken('')
@@ -667,7 +749,10 @@ $('login').onsubmit = event => {
   setToken($('token').value.trim())
   $('login').reset()
 }
-for (const link of document.querySelectorAll('footer a')) link.href = base + link.getAttribute('href')
+for (const link of document.querySelectorAll('footer a')) {
+  link.href = base + link.getAttribute('href')
+  link.onclick = openWithToken
+}
 document.addEventListener('keydown', handleKey)
 document.addEventListener('visibilitychange', poll)
 window.addEventListener('hashchange', () => navigate(location.hash))
