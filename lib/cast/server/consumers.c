@@ -13,6 +13,7 @@
 #include "base/jsonw.h"
 #include "base/sys.h"
 #include "cast/server/app.h"
+#include "cast/server/name.h"
 #include "cast/wire/progress.h"
 #include "health/consumers.h"
 #include "net/http/metrics.h"
@@ -177,8 +178,9 @@ struct sc_reply sc_consumers_delete(struct sc_app *app, const struct sc_grant *g
 	struct sc_span rest = sc_span_skip(path, path.len > 0);
 	const char *infix = memmem(rest.data, rest.len, INFIX, strlen(INFIX));
 	size_t len = infix ? (size_t)(infix - rest.data) : 0;
-	struct sc_host *host = sc_directory_host(app, sc_span(rest.data, len));
-	char text[3 * SC_CONSUMER_NAME_MAX + 1];
+	char decoded[SC_HOST_NAME_MAX], text[3 * SC_CONSUMER_NAME_MAX + 1];
+	const struct sc_span stream = sc_name_resolve(app, sc_span(rest.data, len), decoded);
+	struct sc_host *host = sc_directory_host(app, stream);
 	struct sc_bytes name = sc_bytes_fixed(text, sizeof(text));
 	struct sc_reply refusal = { 0 };
 
@@ -187,7 +189,7 @@ struct sc_reply sc_consumers_delete(struct sc_app *app, const struct sc_grant *g
 					  .fields = "Allow: GET, HEAD\r\n",
 					  .body = SC_SPAN("only /STREAM" INFIX
 							  "NAME can be deleted\n") };
-	if (!sc_permit_stream(grant, SC_MAY_READ, sc_span(rest.data, len), &refusal))
+	if (!sc_permit_stream(grant, SC_MAY_READ, stream, &refusal))
 		return refusal;
 	if (!host || !host->log)
 		return (struct sc_reply){

@@ -1,0 +1,84 @@
+#!/usr/bin/env bats
+# What the status page and the example dashboard show when something is wrong, in Chromium, on a phone and on a desktop.
+# Everything runs in a network that has only loopback. page-states.js has the steps.
+# setup: node proxies minio
+# shellcheck disable=SC2154 # common.bash and network.bash set the variables
+
+load ../lib/common
+load ../lib/guide
+load ../lib/network
+
+setup() {
+	sc_setup
+	isolate_network || skip "cannot create a network namespace"
+	mkdir data
+}
+
+teardown() { sc_teardown; }
+
+create() { echo "${2:-1}" | sc-log append -q --create "data/$1"; }
+serve_data() { ready server "${in_network[@]}" sc-serve --dir data "$@"; }
+
+# browse SCENARIO NAME: the scenario may signal what was started as NAME.
+browse() { "${in_network[@]}" node "$SC_TESTS/interop/page-states.js" "$1" "${sc_pids[$2]}"; }
+
+# The guide's configuration, with its port.
+start_nginx() {
+	{
+		echo 'daemon off; master_process off; pid nginx.pid; events {} http { access_log off;'
+		printf '%s_temp_path temporary;\n' client_body proxy fastcgi uwsgi scgi
+		guide print service-tasks.md 'Serve through a proxy' 1 | sed "1,/<<'END'/d; /^END/,\$d"
+		echo '}'
+	} >nginx.conf
+	start proxy "${in_network[@]}" "$SC_INTEROP/proxies/usr/sbin/nginx" -p . -e stderr -c nginx.conf
+	wait_for "${in_network[@]}" curl -fsS http://127.0.0.1/healthz
+}
+
+# Its bucket is named "bucket".
+start_minio() {
+	unset "${!AWS_@}"
+	export AWS_ENDPOINT_URL=http://127.0.0.1:9000 AWS_ACCESS_KEY_ID=dummy AWS_SECRET_ACCESS_KEY=dummy-secret HOME=$PWD
+	start s3 "${in_network[@]}" env MINIO_ROOT_USER=dummy MINIO_ROOT_PASSWORD=dummy-secret MINIO_BROWSER=off MINIO_UPDATE=off \
+		"$SC_INTEROP/minio/bin/minio" server --quiet --address 127.0.0.1:9000 minio
+	wait_for "${in_network[@]}" curl -fsS -X PUT --aws-sigv4 aws:amz:us-east-1:s3 --user dummy:dummy-secret \
+		-H 'x-amz-content-sha256: UNSIGNED-PAYLOAD' "$AWS_ENDPOINT_URL/bucket"
+}
+
+@test "behind the guide's nginx, the page gives the reason for a refused token, and its links and commands use the token" {
+	create 'café[<b>]'
+	echo 'read first' >tokens
+	serve_data --token-file tokens
+	start_nginx
+	"${in_network[@]}" sc-sub 'ws://127.0.0.1/café[<b>]' -H 'Authorization: Bearer first' --name '<b>job' --from 1 --count 1
+	browse tokens server
+}
+
+@test "the page shows whole names, a deleted backup and a stopped capture" {
+	for name in binance-btcusdt-{trades,depth} "<b>$(printf %060d 0)"; do
+		create "$name"
+	done
+	mkdir backup
+	sc-seal data/{binance-btcusdt-depth,'<b>'*} --archive backup --force
+	start feed "${in_network[@]}" "$SC_TESTS/cli/peer.py" run 'until [ -e send ] || [ ! -e feed.out ]; do sleep 0.02; done' text 1
+	wait_for test -s feed.out
+	start capture "${in_network[@]}" sc-capture "ws://127.0.0.1:$(head -n 1 feed.out)/" --log data/feed
+	wait_for test -s data/feed/.status/capture
+	rm -r backup
+	ready server "${in_network[@]}" sc-serve data/{feed,binance-*,'<b>'*} more-{1..36}=data/binance-btcusdt-trades
+	browse states capture
+	sc-log check data/feed
+}
+
+@test "the page follows an archive on MinIO" {
+	start_minio
+	create t
+	serve_data --archive s3://bucket/logs
+	browse s3 s3
+}
+
+@test "the dashboard reads an encoded name, and shows a wrong address, a frozen server and a removed token" {
+	create 'café<b>' "\"<b>$(printf %0300d 0)\""
+	printf '%s\n' 'prefix café read first' 'read other' >tokens
+	serve_data --token-file tokens
+	browse dashboard server
+}

@@ -1,0 +1,220 @@
+// The steps of page-states.bats. Each assertion is made in two tabs: a phone's and a desktop's.
+//     node page-states.js SCENARIO PID
+// The server has its default port, and its files are in the current directory. SC_SCREENSHOTS names a directory for pictures.
+const assert = require('assert/strict');
+const { execSync } = require('child_process');
+const fs = require('fs');
+const { withPage } = require('./chromium');
+
+const [scenario, pid] = [process.argv[2], Number(process.argv[3])];
+const HOME = 'http://127.0.0.1:8765/';
+const SCREENS = { phone: { width: 360, height: 700 }, desktop: { width: 1280, height: 800 } };
+const tabs = {};
+
+const sh = (command) => String(execSync(command));
+const each = (action) => Promise.all(Object.values(tabs).map(action));
+const open = (url) => each((page) => page.goto(url));
+const shows = (selector, hasText) => each((page) => page.locator(selector, { hasText }).first().waitFor());
+const hides = (selector) => each(async (page) => assert.ok(await page.isHidden(selector), `${selector} is visible`));
+
+function setTokens(text) {
+	fs.writeFileSync('tokens.new', text);
+	fs.renameSync('tokens.new', 'tokens');
+}
+
+const signIn = (token) => each(async (page) => {
+	await page.fill('#token', token);
+	await page.press('#token', 'Enter');
+});
+
+// The page fits the screen, and no name or reason has become markup: the page's own bold elements have an id or a level.
+async function inspect(name) {
+	for (const [screen, page] of Object.entries(tabs)) {
+		if (process.env.SC_SCREENSHOTS) {
+			await page.screenshot({ path: `${process.env.SC_SCREENSHOTS}/${name}-${screen}.png` });
+		}
+		assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), `${name} is wider than a ${screen}`);
+		assert.equal(await page.locator('b:not([id], [class], #events > li > b:first-child)').count(), 0);
+	}
+}
+
+// Whether each line of each name is inside its cell.
+const hasWholeNames = (page) => page.locator('#streams a').evaluateAll((links) => links.every((link) => {
+	const cell = link.parentElement.getBoundingClientRect();
+	return [...link.getClientRects()].every(({ right, bottom }) => right <= cell.right && bottom <= cell.bottom);
+}));
+
+async function checkNames() {
+	await open(HOME);
+	await shows('#streams a', 'binance-btcusdt-trades');
+	await inspect('names');
+	await each(async (page) => {
+		assert.ok(await hasWholeNames(page), 'a name is cut');
+		await page.click('#next');
+		const { y } = await page.locator('#streams a').first().boundingBox();
+		assert.ok(y >= 0 && y < page.viewportSize().height / 2, `the next page begins at ${y}`);
+	});
+}
+
+async function checkDeletedBackup() {
+	await open(`${HOME}#stream=binance-btcusdt-depth`);
+	await shows('#health', 'Warning');
+	await shows('#problem', /the archive cannot be seen from here.*--new-archive/);
+	await shows('#archive.warn', 'cannot see the archive');
+	await tabs.desktop.locator('#streams tr:has([aria-current=true])', { hasText: 'not seen' }).waitFor();
+	await shows('#notice code', "sc-seal 'data/<b>000");
+	await inspect('backup');
+}
+
+// Once the page has drawn a response from after laterMs, the outage is at least that long, and shorter than this script's run.
+async function checkOutageLength(stoppedMs, laterMs) {
+	await each(async (page) => {
+		await page.waitForResponse(async (response) => response.url().endsWith('?overview') && (await response.json()).time_ms > laterMs);
+		await page.waitForRequest(/\?overview$/);
+		for (const selector of ['#outage', '#events li', '#day-summary']) {
+			const seconds = Number(/(\d+) s\b/.exec(await page.locator(selector).first().textContent())?.[1] ?? 0);
+			assert.ok(seconds >= Math.floor((laterMs - stoppedMs) / 1000), `${selector} shows only ${seconds} s`);
+			assert.ok(seconds <= process.uptime() + 1, `${selector} shows ${seconds} s`);
+		}
+	});
+}
+
+async function checkStoppedCapture() {
+	await open(`${HOME}#stream=feed`);
+	await shows('#day-summary', 'unknown');
+	await hides('#outage');
+	fs.writeFileSync('send', '');
+	await each((page) => page.locator('#day .recorded').waitFor({ state: 'attached' }));
+	await shows('#health.good', 'OK');
+	await hides('#outage');
+	await each(async (page) => assert.equal(await page.locator('#day .outage').count(), 0));
+
+	process.kill(pid, 'SIGTERM');
+	await shows('#outage', 'no capture is listening');
+	await shows('#health:not(.good)', 'OK');
+	await checkOutageLength(Date.now(), Date.now() + 4000);
+	await inspect('outage');
+	await open(HOME);
+	await shows('#streams tr:has([title=feed]) small', 'Outage now');
+	await inspect('outage-list');
+}
+
+const scenarios = {
+	async tokens() {
+		await open('http://sc.test/');
+		await signIn('first');
+		await shows('#streams a', 'café[<b>]');
+
+		setTokens('');
+		await shows('#login-error', "the server's token file is unusable");
+		await hides('#main');
+		await each((page) => page.reload());
+		await shows('#login-error', "the server's token file is unusable");
+		await inspect('unusable');
+		setTokens('read first\n');
+		await shows('#connection', 'Live');
+
+		setTokens('prefix nothing. read narrow\nread second\n');
+		await shows('#login-error', 'does not accept');
+		await signIn('narrow');
+		await shows('#empty', /^This token is limited by prefix(?!.*create)/);
+		await each((page) => page.click('#logout'));
+		await signIn('second');
+		for (const [link, text] of [['stats', '"streams":'], ['metrics', 'sc_stream_health{']]) {
+			await shows('#connection', 'Live');
+			await each((page) => page.getByRole('link', { name: link }).click());
+			await shows('pre', text);
+			await each((page) => page.goBack());
+		}
+
+		await each((page) => page.click('#streams a'));
+		await shows('#consumers', '<b>job');
+		await inspect('signed-in');
+		fs.writeFileSync('TOKEN_FILE', 'second\n');
+		const command = (await tabs.phone.textContent('#retire')).replace('NAME', '%3Cb%3Ejob');
+		assert.equal(sh(`${command} -sS --resolve sc.test:80:127.0.0.1`), 'retired\n');
+
+		// No refusal of the server has markup, so the browser substitutes one.
+		await each((page) => page.route(/stats/, (route) => route.fulfill({ status: 503, contentType: 'text/plain', body: '<b>busy</b>' })));
+		await shows('#notice', '503: <b>busy</b>.');
+		await inspect('reason');
+		await each((page) => page.unroute(/stats/));
+		process.kill(pid, 'SIGTERM');
+		await shows('#notice', 'HTTP status 502. The figures');
+	},
+
+	async states() {
+		await checkStoppedCapture();
+		await checkDeletedBackup();
+		await checkNames();
+	},
+
+	async s3() {
+		const seal = 'sc-seal data/t --archive s3://bucket/logs --force';
+		const inList = (hasText) => tabs.desktop.locator('#streams td:last-child', { hasText }).waitFor();
+		await open(`${HOME}#stream=t`);
+		await shows('#archive', '1 row not archived');
+		sh(seal);
+		await shows('#archive.good', 'Every row is archived');
+		await shows('#health.good', 'OK');
+		await inList('up to date');
+
+		sh('echo 2 | sc-log append -q data/t');
+		await shows('#archive', '1 row not archived');
+		await inList('behind');
+		assert.throws(() => sh(`AWS_SECRET_ACCESS_KEY=wrong ${seal} 2>&1`));
+		await shows('#health', 'Critical');
+		await inList('failing');
+		sh(seal);
+		await shows('#archive.good', 'Every row is archived');
+		await shows('#health.good', 'OK');
+
+		fs.rmSync('minio/bucket/logs', { recursive: true });
+		assert.throws(() => sh(`${seal} --check-archive 2>&1`));
+		await shows('#archive.bad', 'the archive is missing');
+		await inspect('s3');
+	},
+
+	async dashboard(pagePort) {
+		const dashboard = `http://app.test:${pagePort}/dashboard.html`;
+		await open(`${dashboard}?ws://[<b>`);
+		await shows('#state', 'cannot use the address ws://[<b>');
+		await inspect('address');
+		await open(`${dashboard}?localhost:8765/<b>#other`);
+		await shows('#state', /^refused: .*no_such_stream.*<b>/);
+		await inspect('refused');
+		for (const address of ['ws://127.0.0.1', 'http://127.0.0.1', '127.0.0.1']) {
+			await open(`${dashboard}?${address}:8765/café<b>#first`);
+			await shows('#name', 'café<b>');
+			await shows('td', '"<b>000');
+			await shows('#state', /^live$/);
+		}
+		await inspect('dashboard');
+
+		process.kill(pid, 'SIGSTOP');
+		await shows('#state', 'the server is not responding');
+		process.kill(pid, 'SIGCONT');
+		await shows('#state', /^live$/);
+
+		setTokens('read other\n');
+		await shows('#state', 'refused: the token is not known here');
+		setTokens('');
+		await shows('#state', "refused: the server's token file is unusable");
+		setTokens('read other\n');
+		await open(`${dashboard}?127.0.0.1:8765/café<b>#other`);
+		await shows('#state', /^live$/);
+	},
+};
+
+withPage(async (first, pagePort) => {
+	const problems = [];
+	tabs.phone = first;
+	tabs.desktop = await first.context().browser().newPage();
+	for (const [screen, page] of Object.entries(tabs)) {
+		page.setDefaultTimeout(120000);
+		await page.setViewportSize(SCREENS[screen]);
+		page.on('pageerror', (error) => problems.push(error.message));
+	}
+	await scenarios[scenario](pagePort);
+	assert.deepEqual(problems, []);
+});
