@@ -151,7 +151,7 @@ differs() { ! cmp -s "$1" "$2"; }
 	sc-log check t
 }
 
-@test "check: needs neither write access nor the archive" {
+@test "check: needs no write access, and only warns without the archive" {
 	local reader=()
 
 	((EUID != 0)) || reader=(setpriv --bounding-set -dac_override)
@@ -161,7 +161,7 @@ differs() { ! cmp -s "$1" "$2"; }
 	rm -r archive
 	chmod -R a-w t
 	run ! "${reader[@]}" touch t/probe
-	"${reader[@]}" sc-log check t --max-unarchived 1h --json | jq -e '.status == "ok" and .unarchived_rows == 1'
+	"${reader[@]}" sc-log check t --max-unarchived 1h --json | jq -e '.status == "warning" and .unarchived_rows == 1'
 }
 
 @test "info warns about unsealed data until it is sealed" {
