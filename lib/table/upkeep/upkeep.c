@@ -3,13 +3,13 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <ftw.h>
 #include <stdlib.h>
 #include <sys/file.h>
 #include <unistd.h>
 
 #include "archive/owner/owner.h"
 #include "base/file.h"
+#include "base/remove.h"
 #include "archive/archive_url.h"
 #include "table/upkeep/upkeep_internal.h"
 
@@ -35,20 +35,6 @@ static int lock_tables(const struct sc_log *log, int *fd, struct sc_err *err)
 	sc_err_set(err, SC_E_BUSY, SC_UPKEEP_TRIED, "an earlier sc-seal is still updating it");
 	sc_err_on(err, "log", sc_log_path(log));
 	return sc_err_next(err, "sealing is not affected; retry when it has finished");
-}
-
-static int remove_entry(const char *path, const struct stat *st, int type, struct FTW *walk)
-{
-	(void)st;
-	(void)type;
-	(void)walk;
-	remove(path);
-	return 0;
-}
-
-static void remove_temp(const char *path)
-{
-	nftw(path, remove_entry, 4, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
 }
 
 static int add_segment(void *arg, const struct sc_sealed *segment)
@@ -503,13 +489,13 @@ static int attempt(struct sc_history *history, const struct sc_upkeep_job *job,
 
 	sc_upkeep_path(u.log, model, SC_LOG_SETTINGS);
 	sc_upkeep_path(u.log, temp, SC_UPKEEP_TEMP);
-	remove_temp(temp);
+	sc_remove_tree(temp);
 	if (rc == 0 && !job->request.drop && sc_owner_mkdir(temp, model) < 0 && errno != EEXIST)
 		rc = sc_upkeep_file_error(err, "cannot create", "directory", temp);
 	if (rc == 0)
 		rc = job->request.drop ? drop(&u, err) : update(&u, err);
 	sc_parquet_close(u.parquet);
-	remove_temp(temp);
+	sc_remove_tree(temp);
 	close_table(&u.remote);
 	close_table(&u.local);
 	sc_columns_free(u.columns);
