@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "cli/meter.h"
+#include "cli/pipe_form.h"
 #include "cli/program.h"
 #include "cli/unused.h"
 #include "cli/say.h"
@@ -756,6 +757,7 @@ static int run(const void *given, char *const *operands, struct sc_err *err)
 	struct sc_bytes separator = { .max = SIZE_MAX / 4 };
 	int rc = o->separator ? sc_split_parse(o->separator, &separator, err) : 0;
 
+	sc_pipe_form_declare(SC_PIPE_FORM_MESSAGES);
 	if (rc == 0)
 		rc = record(o, sc_bytes_span(&separator), operands, err);
 	sc_bytes_done(&separator);

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# Every writer refuses a first line that may be a reader's, and stores all lines whole after any other.
+# Unless it comes straight from a reader, every writer refuses a first line that may be a reader's, and stores all lines whole after any other.
 # shellcheck disable=SC2154 # bats and common.bash set the variables
 
 load ../lib/common
@@ -44,7 +44,7 @@ stored() { sc-log read "$1" --payload; }
 	same <(seq 3) <(sc-sub --offset earliest --until-end --payload "$stream")
 }
 
-@test "--mirror, as advised, keeps the times in the log that the refused run created" {
+@test "--mirror, as advised, keeps the times" {
 	for offset in 1 null; do
 		echo "[$offset,1700000000000000,{}]" >in
 		run -64 sc-log append --create "t$offset" <in
@@ -63,7 +63,7 @@ stored() { sc-log read "$1" --payload; }
 	run -64 sc-log append --skip-bad bad t <in
 	run -64 sc-log append --evolve e <in
 	run -64 sc-log append --create --evolve new <in
-	[[ ! -s bad && $(stored t) == '[17470,"hb"]' && $(stored e) == '{"a":1}' && -z $(stored new) ]]
+	[[ ! -s bad && $(stored t) == '[17470,"hb"]' && $(stored e) == '{"a":1}' && ! -e new ]]
 }
 
 @test "after any other first line, every line is stored whole and without a message" {

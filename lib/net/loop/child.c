@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "cli/pipe_form.h"
 
 extern char **environ;
 
@@ -325,6 +326,8 @@ static int start(struct sc_child *c, const struct sc_child_options *o)
 	}
 	if (rc == 0 && o->errors_max)
 		rc = make_pipe(&c->errors.fd, &ends.err, true);
+	if (rc == 0 && o->marks_input)
+		sc_pipe_form_mark(c->in_fd);
 	if (rc == 0)
 		rc = sc_child_spawn(o, &ends, &c->pid);
 	if (o->watches_input)

@@ -29,6 +29,7 @@ struct sc_child_options {
 	bool detached;           /* in its own session, with no signal ignored */
 	struct sc_span preface, input; /* written in this order, once the loop runs again */
 	bool watches_input;      /* find out whether it reads all of that */
+	bool marks_input;        /* it is this program's output, so it gets its form (cli/pipe_form.h) */
 	size_t output_max;       /* gather its standard output up to this; 0: it is ours */
 	const int *output_fd;    /* without output_max, its standard output; or NULL */
 	size_t errors_max;       /* the same of its standard error */
