@@ -1,4 +1,4 @@
-# Zone names and `local` in --since and --until.
+# Local time, zone names and abbreviations in --since and --until.
 # shellcheck disable=SC2154,SC2030,SC2031 # bats sets output and stderr; each test has its own TZ
 
 load ../lib/common
@@ -27,14 +27,14 @@ refused() { # TIME WORDS
 	[[ $output =~ ^29\ zones,\ [3-9][0-9]{2}\ times,\ [1-9][0-9]+\ refused$ ]]
 }
 
-@test "all readers accept both words, and an abbreviation keeps its meaning" {
+@test "all readers accept a zone's name, local and an abbreviation" {
 	range=(--since '2024-07-01 09:00 America/New_York' --until '1 Jul 2024 4pm LOCAL')
 	export TZ=Europe/Berlin
 	[[ $(sc-log read day "${range[@]}") == '[14,0]' ]]
 	[[ $(sc-catchup day "${range[@]}") == '[14,0]' ]]
 	serve server day
 	[[ $(sc-sub "$url/day" "${range[@]}") == '[14,0]' ]]
-	[[ $(first_hour '2024-07-01 09:00 CET') == 8 ]]
+	[[ $(first_hour '2024-07-01 09:00 CEST') == 7 ]]
 	[[ $(first_hour '2024-07-01T09:00+02:00[Asia/Tokyo]') == 7 ]]
 }
 
@@ -46,6 +46,8 @@ refused() { # TIME WORDS
 	[[ $(first_hour 'yesterday 12:00 Asia/Tokyo') == 3 ]]
 	[[ $(first_hour '03:00 Asia/Tokyo') == 18 ]]
 	[[ $(TZ=America/New_York first_hour 'today local') == 4 ]]
+	[[ $(TZ=America/New_York first_hour today) == 4 ]]
+	[[ $(TZ=Asia/Tokyo first_hour 'Tue 03:00') == 18 ]]
 }
 
 @test "local follows every form of TZ, and is refused if that names no zone" {
@@ -74,7 +76,7 @@ refused() { # TIME WORDS
 @test "a time that is skipped or occurs twice is refused, with the offsets to use" {
 	refused '2024-03-10 02:30 America/New_York' 'is skipped'
 	refused '2024-11-03 01:30 America/St_Johns' 'occurs twice'
-	[[ $stderr =~ with\ ([-+0-9:]+),.*or\ ([-+0-9:]+)$ ]]
+	[[ $stderr =~ as\ ([-+0-9:]+),.*or\ ([-+0-9:]+)$ ]]
 	printf '[null,"2024-11-03T%s:00:00Z",0]\n' 04 05 | sc-log append -q --mirror day
 	offsets=("${BASH_REMATCH[@]:1}")
 	[[ $(sc-log read day --since "2024-11-03 01:30 ${offsets[0]}" --until "2024-11-03 01:30 ${offsets[1]}") == '[25,0]' ]]
@@ -97,4 +99,81 @@ refused() { # TIME WORDS
 	export TZ=:America/New_York
 	[[ $(sc-log read day "${since[@]}" --exec "$show") == "$TZ" ]]
 	[[ $(sc-log read day "${since[@]}" --where '0 | strflocaltime("%H") == "19"') == '[1,0]' ]]
+}
+
+@test "a time without a zone is local in every reader, and other times are not" {
+	export TZ=America/New_York
+	range=(--since '2024-07-01 09:00' --until 2024-07-01T10:00:00)
+	[[ $(sc-log read day "${range[@]}") == '[14,0]' ]]
+	[[ $(sc-catchup day "${range[@]}") == '[14,0]' ]]
+	[[ $(sc-sql day --format csv "${range[@]}" 'SELECT sc_offset FROM log' | tail -n +2) == 14 ]]
+	serve server day
+	[[ $(SC_SUB_OPTIONS='--since 202407010900' sc-sub "$url/day" --until '1 Jul 2024 10am') == '[14,0]' ]]
+	for time in 2024-07 20240701 '1 Jul 2024'; do
+		[[ $(first_hour "$time") == 4 ]]
+		[[ $(first_hour "$time UTC") == 0 ]]
+	done
+	for time in @1719824400 1719824400 2024-07-01T09:00:00Z; do
+		[[ $(first_hour "$time") == 9 ]]
+	done
+	[[ $(TZ=Europe/London first_hour 2024-01-01) == 0 ]]
+	[[ $(TZ=Europe/London first_hour '2024-07-01 09:00') == 8 ]]
+	refused 2027 ambiguous
+	refused '2024-11-03 01:30' 'occurs twice'
+	refused '2024-03-10 02:30' 'is skipped'
+	echo '[null,"2024-07-02 00:00",0]' | sc-log append -q --mirror day
+	[[ $(sc-log read day --last 1 --times) == '[25,1719878400000000,0]' ]]
+}
+
+@test "a name for winter time is refused in summer, and both advised spellings work" {
+	for zone in UTC America/New_York; do
+		for time in '2024-07-01 09:00 EST' '2024-07-01 9am est' 'Mon Jul  1 09:00:00 EST 2024' '"2024-07-01 09:00EST"'; do
+			TZ=$zone refused "$time" 'America/New_York has summer time then'
+			IFS=\' read -r _ region _ offset _ <<<"${stderr##*; write}"
+			[[ "$(first_hour "$region") $(first_hour "$offset")" == '13 14' ]]
+		done
+	done
+	for row in '07 WET +00' '07 CET +01' '07 EET +02' '07 MST -07' '07 PST -08' '01 AEST +10' '01 NZST +12'; do
+		read -r month word offset <<<"$row"
+		refused "2024-$month-01 12:00 $word" "or '2024-$month-01 12:00 $offset:00'"
+	done
+}
+
+@test "a name for winter time is accepted in winter, with an offset, and where it is the local time" {
+	for time in '2024-01-01 09:00 '{WET,CET,EET,EST,MST,PST} '2024-07-01 09:00 '{AEST,NZST}; do
+		[[ $(first_hour "$time") == 0 ]]
+	done
+	[[ $(first_hour '2024-07-01 09:00 -0500 EST') == 14 ]]
+	[[ $(first_hour '2024-07-01 09:00 WEST') == 8 ]]
+	[[ $(TZ=America/Phoenix first_hour '2024-07-01 09:00 MST') == 16 ]]
+	[[ $(TZ=Africa/Algiers first_hour '2024-07-01 09:00 CET') == 8 ]]
+	[[ $(sc-log read day --until '2024-11-03 01:30 EST' | wc -l) == 24 ]]
+	[[ $(sc-log read day --count 1 --payload --filter '"2024-07-01 09:00 EST" | fromdate') == 1719842400 ]]
+}
+
+@test "if TZ names a zone that has no file, only local times are refused" {
+	TZ=America/NewYork refused '2024-07-01 09:00' 'check its spelling'
+	mkdir none
+	export TZDIR=$PWD/none TZ=America/New_York
+	refused '2024-07-01 09:00' "TZ='America/New_York' is not a time zone"
+	refused today 'install tzdata'
+	[[ $(first_hour '2024-07-01 09:00 -04:00') == 13 ]]
+	[[ $(sc-log read day --until 1h | wc -l) == 24 ]]
+	for zone in Etc/UTC UTC GMT Etc/GMT; do
+		[[ $(TZ=$zone first_hour '2024-07-01 09:00') == 9 ]]
+	done
+	[[ $(TZ=:/etc/localtime first_hour '2024-07-01 12:00') == $(unset TZ && first_hour '2024-07-01 12:00') ]]
+}
+
+@test "at a terminal, today's local start is not taken for an earlier day" {
+	# It is 08:00 on 1 July in UTC, and Tokyo's day began on 30 June there.
+	python3 -c 'import struct; open("clock", "wb").write(struct.pack("2q", 1719820800 * 10**6, 0))'
+	at_terminal() {
+		TZ=Asia/Tokyo script -qec "LD_PRELOAD=$SC_BUILD/fault/clock.so sc-log read day $*" /dev/null </dev/null
+	}
+	export SC_CLOCK_FILE=$PWD/clock ASAN_OPTIONS=verify_asan_link_order=0
+	run -0 at_terminal --since today --until 5m
+	[[ $output == *'[8,0]'* && $output != *notice* && $output != *'counts from now'* ]]
+	run -0 at_terminal --since "'yesterday 23:00'" --until 5m
+	[[ $output == *'counts from now'* ]]
 }
