@@ -84,6 +84,8 @@ struct sc_program {
 };
 
 int sc_program_main(const struct sc_program *program, int argc, char **argv);
+/* When that was called, before it parsed any option such as a time of "now". */
+int64_t sc_program_started_us(void);
 
 /* A program without verbs. STATUSES and EXAMPLES are arrays, ended by 0 and {NULL}. */
 #define SC_PROGRAM(NAME, PURPOSE, DESCRIPTION, OPERANDS, MIN, MAX, OPTS, OPTIONS, RUN, EXAMPLES, \
