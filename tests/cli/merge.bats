@@ -192,7 +192,7 @@ rows() {
 
 @test "options for one log are refused" {
 	put a <<<'1 0 0'
-	for option in --from=1 --to=1 --last=1 --cursor=c --start=1 --archive=A --verify; do
+	for option in --from=1 --to=1 --cursor=c --start=1 --archive=A --verify; do
 		run -64 sc-catchup a a "$option"
 		[[ $output == *"${option%=*} applies to one log"*'once for each log'* ]]
 	done

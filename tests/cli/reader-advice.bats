@@ -52,9 +52,11 @@ situations() {
 		catchup sub;prices;--last 4 --latest '.p < 100';0 1 4;loud;missing or mistyped
 		ranged;prices;-w '.p = 1';78;always;has an assignment
 		tail;prices;-n +1 -w '.p = 1';78;always;has an assignment
-		all;prices;--last 1 -w '.p == 101';64;always;before or after --where*--filter*--reverse --count 1 --where
-		ranged;prices;--last 2 --to 2;64;always;before or after --to*--reverse --count 2 --to 2
-		ranged;prices;--last 2 --until 2020-01-04;64;always;before or after --until*--count 2 --until 2020-01-04
+		read tail catchup;prices;--last 1 -w '.p == 101';0 1;never;
+		read catchup;prices;--last 2 --to 3;0 2 3;never;
+		read catchup;prices;--last 2 --until 2020-01-04;0 2 3;never;
+		read tail catchup;prices;--last 1 -w '.p == 0';0;never;
+		sub;prices;--last 1 -w '.p == 101';64;always;--where keeps*sc-catchup
 		ranged;prices;--since '2020-01-03 14:30' --until 14:35;0 4;terminal;means today*2020-01-03T14:30:00Z to *T14:35:00Z
 		ranged;prices;--since 2020-01-04 --until 5m;0 4;terminal;counts from now
 		ranged;prices;--since 2020-01-04 --until today;0 4;never;
@@ -117,13 +119,6 @@ check_reader() {
 @test "the table holds for sc-log tail" { check_reader tail 'sc-log tail '; }
 @test "the table holds for sc-catchup" { check_reader catchup 'sc-catchup --archive none '; }
 @test "the table holds for sc-sub" { check_reader sub "sc-sub --until-end $url/"; }
-
-@test "the advised --reverse prints the last rows before the end" {
-	for end in --to=3 --until=2020-01-04; do
-		run -64 --separate-stderr sc-catchup prices --last 2 "$end" --where '.p > 0'
-		[[ "$(eval "${stderr#*run: }")" == $'[3,{"p":99}]\n[1,{"p":101}]' ]]
-	done
-}
 
 @test "the archive has the removed rows" {
 	for start in --last=2 --since=2020-01-02 --from=2 --cursor=c; do

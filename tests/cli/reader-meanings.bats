@@ -13,28 +13,30 @@ teardown() { sc_teardown; }
 
 offsets() { "$@" | jq '.[0]' | xargs; }
 
-@test "--last with --where is refused, and both advised spellings work" {
+@test "sc-sub refuses --last with --where or an end, and both advised ways work" {
 	serve server t
-	for reader in 'sc-catchup t' 'sc-log read t' 'sc-log tail t' "sc-sub --until-end $url/t"; do
-		# shellcheck disable=SC2086
-		run -64 --separate-stderr $reader -q --last 2 -w '.t == "match"'
-		[[ -z $output && $stderr =~ 'replace --where with '(.*)'; for the last matches'.*'run: '(.*) ]]
-		among=${BASH_REMATCH[1]} last=${BASH_REMATCH[2]/LOG/t}
-		[[ $(offsets eval "$reader --last 2 $among") == 3 ]]
-		[[ $(offsets eval "$last") == '3 1' ]]
+	for option in '--where=.t=="match"' --to=3 "--until=$(date -u +%FT%T.%6NZ)"; do
+		run -64 --separate-stderr sc-sub --until-end "$url/t" --last 2 "$option"
+		[[ -z $output && $stderr == *"${option%%=*} keeps"*--from*sc-catchup ]]
+		[[ $(offsets sc-sub -q --until-end "$url/t" --from 1 "$option" | grep -o '. .$') == "$(offsets sc-catchup t --last 2 "$option")" ]]
 	done
-	run -64 sc-log tail t -w .t
 }
 
-@test "the advice keeps --filter and --unique" {
-	run -64 sc-catchup t --last 2 -w '.t == "match"' --filter .t
-	[[ $output =~ 'replace --where and --filter with '(.*)'; for the last matches, run: '(.*) ]]
-	[[ $(eval "sc-catchup t --last 2 ${BASH_REMATCH[1]}") == '[3,"match"]' ]]
-	[[ $(eval "${BASH_REMATCH[2]}") == $'[3,"match"]\n[1,"match"]' ]]
+@test "sc-sub reads --until now as --until-end where the server has no other way" {
+	serve server t
+	[[ $(offsets timeout "$SC_WAIT_S" sc-sub -q "$url/t" --last 2 --until now) == '3 4' ]]
+	ready durable sc-streams --listen 127.0.0.1:0 --log log=t data
+	[[ $(offsets timeout "$SC_WAIT_S" sc-sub -q "http://127.0.0.1:$port/v1/stream/log" --until now) == '1 2 3 4' ]]
+	run -64 sc-sub "http://127.0.0.1:$port/v1/stream/log" --until 1h
+}
 
-	run -64 sc-catchup t --last 1 -w '.t == "match"' --unique .t
-	[[ $output == *'omit --last and pipe the output into tail -n 1' ]]
-	[[ $(sc-catchup t -w '.t == "match"' --unique .t | tail -n 1) == '[1,{"t":"match"}]' ]]
+@test "--last with --where and --unique is refused, and the advice works" {
+	for reader in sc-catchup 'sc-log read'; do
+		# shellcheck disable=SC2086
+		run -64 $reader t --last 1 -w '.t == "match"' --unique .t
+		[[ $output == *'omit --last, and pipe the output into tail -n 1' ]]
+		[[ $($reader t -w '.t == "match"' --unique .t | tail -n 1) == '[1,{"t":"match"}]' ]]
+	done
 }
 
 @test "--last stays a start for a follower, a cursor and --latest" {
@@ -54,23 +56,8 @@ offsets() { "$@" | jq '.[0]' | xargs; }
 	done
 }
 
-@test "--last with an end is refused, also for a follower" {
-	serve server t
-	for reader in 'sc-catchup t' 'sc-log read -f t' "sc-sub $url/t"; do
-		# shellcheck disable=SC2086
-		run -64 --separate-stderr $reader --last 2 --to 3
-		[[ -z $output && $stderr == *'give its start with --from'* ]]
-		last=${stderr#*run: }
-		[[ $(offsets eval "${last/LOG/t}") == '3 2' ]]
-		[[ $(offsets eval "$reader -q --from 3 --to 3") == 3 ]]
-	done
-}
-
-@test "sc-sql refuses --last with an end, and accepts named copies" {
+@test "sc-sql accepts named copies" {
 	[[ -f ${SC_DUCKDB:-} ]] || skip "needs DuckDB"
-	run -64 sc-sql t --last 2 --to 3 'SELECT sc_offset n FROM log'
-	[[ $output =~ 'replace --last with '(.*)' in the query' ]]
-	[[ $(sc-sql t --to 3 "SELECT sc_offset n FROM log ${BASH_REMATCH[1]}" | jq .n | xargs) == '3 2' ]]
 	[[ $(sc-sql a=t b=t 'SELECT count(*) n FROM a, b') == '{"n":16}' ]]
 }
 

@@ -1,4 +1,4 @@
-"""sc-catchup --reverse against the forward replay, on seeded histories: reversed.py ARCHIVE SEED...
+"""sc-catchup --reverse and --last against the forward replay, on seeded histories: reversed.py ARCHIVE SEED...
 
 A history has rows only in its archive, in local segments and in a journal, with offset gaps and rows of very different sizes.
 """
@@ -46,10 +46,6 @@ def selection(rng: random.Random, offsets: list[int]) -> list[str]:
     filters = [[], ["--where", ".k == 7"], ["--where", f".n <= {low + 5}"], ["--where", "[.k, 1] | add < 9"]]
     forms = [[], ["--times"], ["--payload"], ["--names"]]
     start, end, condition, form = (rng.choice(choices) for choices in (starts, ends, filters, forms))
-    if "--last" in start and end:  # --last excludes an end and --where
-        start = ["--from", str(offsets[low])]
-    elif "--last" in start and condition:
-        condition = ["--filter", condition[1]]
     return [*start, *end, *condition, *form]
 
 
@@ -73,6 +69,14 @@ def check(seed: int, archive: str) -> None:
         assert got == (status, rows[::-1], gaps[::-1]), (arguments, status, len(rows), gaps, got[0], len(got[1]), got[2])
         count = rng.choice([1, 5, 700])
         assert replay(*arguments, "--reverse", "--count", str(count))[:2] == (status, rows[::-1][:count]), (arguments, count)
+        if "--last" in arguments:
+            at = arguments.index("--last")
+            whole = replay(*arguments[:at], *arguments[at + 2:])
+            assert (status, rows) == (whole[0], whole[1][-int(arguments[at + 1]):]), arguments
+        elif "--from" not in arguments and "--since" not in arguments:
+            got = replay(*arguments, "--last", str(count))
+            assert got[:2] == (status, rows[-count:]), (arguments, count)
+            assert count <= len(rows) or got[2] == gaps, (arguments, count)
 
 
 for argument in sys.argv[2:]:
