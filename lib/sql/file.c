@@ -77,6 +77,18 @@ static int load(struct sc_sql_file *f, const char *query, struct sc_err *err)
 	return sc_sql_csv_load(f, err);
 }
 
+static void put_range(const struct sc_range *r, struct sc_db_text *text)
+{
+	sc_db_putf(text, "true");
+	if (r->from || r->to_given)
+		sc_db_putf(text, " AND " SC_COLUMNS_OFFSET " BETWEEN %" PRIu64 " AND %" PRIu64,
+			   r->from, r->to_given ? r->to : INT64_MAX);
+	if (r->since_given || r->until_given)
+		sc_db_putf(text, " AND " SC_COLUMNS_TIME " BETWEEN %" PRId64 " AND %" PRId64,
+			   r->since_given ? r->since_us : -INT64_MAX,
+			   r->until_given ? r->until_us - 1 : INT64_MAX);
+}
+
 static int create_view(const struct sc_sql_view *view, const struct sc_selection *rows,
 		       struct sc_err *err)
 {
@@ -90,19 +102,14 @@ static int create_view(const struct sc_sql_view *view, const struct sc_selection
 	sc_db_putf(&text, " AS WITH r AS NOT MATERIALIZED (%.*s) ", (int)view->select.bytes.len,
 		   view->select.bytes.data);
 	sc_numbers_put_select(view, &text);
-	sc_db_putf(&text, "FROM r WHERE true");
-	if (r->from || r->to_given)
-		sc_db_putf(&text, " AND " SC_COLUMNS_OFFSET " BETWEEN %" PRIu64 " AND %" PRIu64,
-			   r->from, r->to_given ? r->to : INT64_MAX);
-	if (r->since_given || r->until_given)
-		sc_db_putf(&text, " AND " SC_COLUMNS_TIME " BETWEEN %" PRId64 " AND %" PRId64,
-			   r->since_given ? r->since_us : -INT64_MAX,
-			   r->until_given ? r->until_us - 1 : INT64_MAX);
-	if (rows->last)
-		sc_db_putf(&text,
-			   " AND " SC_COLUMNS_OFFSET " IN (SELECT " SC_COLUMNS_OFFSET
-			   " FROM r ORDER BY 1 DESC LIMIT %" PRId64 ")",
-			   rows->last);
+	sc_db_putf(&text, "FROM r WHERE ");
+	put_range(r, &text);
+	if (rows->last) {
+		sc_db_putf(&text, " AND " SC_COLUMNS_OFFSET " IN (SELECT " SC_COLUMNS_OFFSET
+				  " FROM r WHERE ");
+		put_range(r, &text);
+		sc_db_putf(&text, " ORDER BY 1 DESC LIMIT %" PRId64 ")", rows->last);
+	}
 	text.failed |= view->select.failed;
 	return sc_db_run_text(view->sql->db, &text, "cannot read", NULL, err);
 }
