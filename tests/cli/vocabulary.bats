@@ -148,7 +148,7 @@ compare() { # [SC-SUB OPTION...]; each case is the number of rows, then the opti
 @test "a stream without a log and Durable Streams refuse what they cannot do" {
 	hold server
 	serve server t=-
-	for option in --last=1 --since=now --until=now --times --to=5; do
+	for option in --last=1 --since=now --until=1h --times --to=5; do
 		run -79 sub "$option"
 		[[ $output == *"${option%=*} needs a log"* ]]
 		run -64 sub "$option" --protocol durable
