@@ -43,3 +43,29 @@ ask() { sc-sql t --infer "$1"; }
 	[[ $(TZ=Etc/GMT+3 ask 'SELECT hour(to_timestamp(0)) h') == '{"h":21}' ]]
 	[[ $(TZ=JST-9 ask 'SELECT count(*) n FROM log') == '{"n":1}' ]]
 }
+
+# ARGUMENT...: sc-sql where Berlin's zone is mounted on /etc/localtime, as by docker run -v.
+in_container() {
+	"$SC_TESTS/lib/own-mounts.sh" sh -c 'mount --bind /usr/share/zoneinfo/Europe/Berlin /etc/localtime && exec sc-sql "$@"' sh "$@"
+}
+
+@test "without TZ, a local zone that DuckDB cannot name is refused if the query has times" {
+	local hour='SELECT hour(to_timestamp(0)) h'
+
+	[[ $("$SC_TESTS/lib/own-mounts.sh" readlink /proc/self/ns/mnt) != "$(readlink /proc/self/ns/mnt)" ]] ||
+		skip "cannot create a mount namespace"
+	[[ $(readlink /etc/localtime) == */UTC ]] || skip "/etc/localtime is no link to UTC"
+	unset TZ
+	[[ $(sc-sql t "$hour") == '{"h":0}' ]]
+	run -78 in_container t "$hour"
+	[[ $output == *'/etc/localtime'*'set TZ'* ]]
+	[[ $(TZ=Europe/Berlin in_container t "$hour") == '{"h":1}' ]]
+	[[ $(in_container t "SET TimeZone = 'Europe/Berlin'; $hour") == '{"h":1}' ]]
+
+	sc-sql t --format parquet 'SELECT sc_time ts FROM log' >zoned.parquet
+	run -78 in_container zoned.parquet "SELECT count(*) FROM log WHERE ts > '2024-01-01 09:30'"
+	run -78 in_container t --allow-dir . "SELECT count(*) FROM 'zoned.parquet' WHERE ts > '2024-01-01 09:30'"
+
+	in_container t --allow-dir . "COPY (FROM log WHERE msg <> 'update') TO 'plain.parquet'"
+	[[ $(in_container plain.parquet 'SELECT count(*) updates FROM log') == '{"updates":1}' ]]
+}
