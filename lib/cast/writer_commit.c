@@ -178,7 +178,8 @@ static void commit(struct sc_writer *w)
 	int rc;
 
 	sc_err_clear(&err);
-	rc = sc_batch_commit(&w->batch, w->log, producer_terms(first, last), false, &done, &err);
+	rc = sc_batch_commit(&w->batch, w->log, producer_terms(first, last), SC_BATCH_MESSAGES,
+			     &done, &err);
 	if (rc == SC_E_STALE && sc_batch_reload(&w->batch, w->log, &err) >= 0)
 		return;
 	/* Another server stored some of the rows after check_sequence. */

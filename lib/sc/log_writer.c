@@ -101,8 +101,8 @@ static int commit_rows(struct sc_log_writer *writer, struct input *in,
 	if (rc >= 0)
 		rc = add_rows(writer, batch, &(struct sc_batch_group){ .object = in }, err);
 	while (rc >= 0) {
-		rc = sc_batch_commit(batch, writer->log, (struct sc_log_rows){ 0 }, false,
-				     ret_commit, err);
+		rc = sc_batch_commit(batch, writer->log, (struct sc_log_rows){ 0 },
+				     SC_BATCH_MESSAGES, ret_commit, err);
 		if (rc != SC_E_STALE)
 			break;
 		rc = sc_batch_reload(batch, writer->log, err);

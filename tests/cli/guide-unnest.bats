@@ -1,5 +1,6 @@
-# The guide's jobs that flatten messages and build candles store each row once, while each stage is killed 50 times.
+# The guide's jobs that derive a log store each row once and with its source's time, while each stage is killed 50 times, and when runs overlap.
 # SC_FEEDS names a directory with recorded.tar.zst.
+# shellcheck disable=SC2154 # common.bash sets ended
 
 load ../lib/common
 load ../lib/guide
@@ -7,6 +8,7 @@ load ../lib/guide
 setup() {
 	sc_setup
 	guide print 03-pipelines.md 'Store several rows for one message' | sed -n '/^feed_id=/,/^}/p' >flatten.sh
+	guide print 03-pipelines.md 'Keep a derived log up to date' | sed -n '/^update_cents()/,/^}/p' >update_cents.sh
 	guide print 03-pipelines.md 'Build candles' >section
 	sed -n '/^ticks_id=/,/^}/p' section >candles.sh
 	sed -n '/^cat >/,/^END/p' section | sh -e
@@ -15,27 +17,39 @@ setup() {
 teardown() { sc_teardown; }
 
 # survives JOB FROM TO STAGE...: with the file `input` in log FROM, JOB gives log TO the rows of an uninterrupted run.
-# They are left in the file `whole`.
+# So do overlapping runs. The rows are left in the file `whole`, and with their times in `timed`.
 survives() {
-	local job=$1 from=data/$2 to=data/$3 id
+	local job=$1 from=data/$2 to=data/$3 id run
 
 	sc-log create "$from"
 	sc-log create "$to"
-	id=$(head -n 1 "$job.sh" | cut -d= -f1)=$(sc-log info --json "$from" | jq -r .stream_id)
-	sed -i "1s/.*/$id/" "$job.sh" # saves two processes in each run
+	id=$(sc-log info --json "$from" | jq -r .stream_id)
+	sed -i "s/id=.*stream_id)/id=$id/" "$job.sh" # saves two processes in each run
 	python3 -B "$SC_TESTS/lib/stage_kills.py" 50 "$from" input "source $job.sh; $job --follow >/dev/null" "${@:4}"
 	[[ $(sc-log info --json "$to" | jq .rows) -gt 0 ]]
 	bash -o pipefail -c "source $job.sh; $job" >/dev/null
-	sc-log read "$to" >interrupted
+	sc-log read --times "$to" >interrupted
 	mv "$to" old
 	sc-log create "$to"
 	bash -o pipefail -c "source $job.sh; $job" >whole
-	same whole interrupted
+	sc-log read --times "$to" >timed
+	same timed interrupted
+	mv "$to" older
+	sc-log create "$to"
+	for run in 1 2 3; do
+		start "run$run" bash -o pipefail -c "source $job.sh; $job"
+	done
+	for run in 1 2 3; do
+		await "run$run"
+		[[ $ended -eq 0 ]]
+	done
+	prints timed sc-log read --times "$to"
 }
 
 check_flatten() {
 	survives flatten feed ticks 'sc-log read' 'sc-log append'
 	same <(jq -c 'select(.table == "trade") | .data[]' input) <(jq -c '.[1]' whole)
+	same <(sc-log read --times data/feed | jq -c 'select(.[2].table == "trade") | .[1] as $time | .[2].data[] | $time') <(jq '.[1]' timed)
 }
 
 # check_candles WIDTH: a period is named by that many characters of the time. The input is in the order of its times.
@@ -46,6 +60,8 @@ check_candles() {
 		map(.price) as $p | .[0] | {minute, symbol, open: $p[0], high: ($p | max), low: ($p | min), close: $p[-1]}' input >expected
 	lines expected 30
 	same <(sort expected) <(jq -c '.[1]' whole | sort)
+	sc-log read --times data/ticks | jq -sc --argjson width "$1" 'map([.[2].timestamp[:$width], .[1]]) | group_by(.[0])[:-1][] | last' >expected
+	same expected <(jq -c '[.[2].minute, .[1]]' timed | uniq)
 }
 
 # Some messages are empty, and some are too long for one write to a pipe.
@@ -57,6 +73,32 @@ generate() {
 
 recorded() { # FEED
 	tar --zstd -xOf "$SC_FEEDS/recorded.tar.zst" --wildcards "*/$1.ws.*" | sed -n 's/^[0-9.]*: {/{/p'
+}
+
+@test "one row for each row" {
+	generate | jq -c '.data[]' >input
+	survives update_cents trades cents 'sc-log read' jq 'sc-log append'
+	same <(sc-log read --times data/trades | jq -c '.[2] |= {cents: (.price * 100)}') <(jq -c . timed)
+}
+
+@test "each job passes the outages of a captured feed on" {
+	generate >input
+	for part in 1,300 301,600; do
+		sc-capture -q --source-cmd "sed -n ${part}p input" --exit-on-close 1000 --log data/feed
+	done
+	for log in ticks candles cents; do
+		sc-log create "data/$log"
+	done
+	sed -i 's,data/trades,data/ticks,' update_cents.sh
+	for _ in 1 2; do
+		bash -eo pipefail -c 'for job in flatten candles update_cents; do source $job.sh; $job --outages; done' >/dev/null
+	done
+	outages() { sc-log read -q --outages "data/$1" | jq -c 'objects | .sc_outage | [.began_us, .kind]'; }
+	outages feed >expected
+	lines expected 1
+	for log in ticks candles cents; do
+		same expected <(outages "$log")
+	done
 }
 
 @test "flattening" {

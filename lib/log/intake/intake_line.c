@@ -197,7 +197,7 @@ static int try_elements(struct sc_intake *in, struct sc_batch *b, const struct s
 		return sc_intake_too_long(in, b, array->json.len);
 	sc_json_walk_init(&walk, array->scanned);
 	for (size_t i = 0; rc == 0 && sc_json_walk_next(&walk, &key, &element); i++) {
-		struct sc_batch_row row = { element.text, &element, array->offset, 0 };
+		struct sc_batch_row row = { element.text, &element, array->offset, array->time_us };
 
 		*refused = SC_SPAN("");
 		if (i == ELEMENTS_MAX)
@@ -230,6 +230,8 @@ int sc_intake_try_line(struct sc_intake *in, struct sc_batch *b, const struct sc
 		rc = check_offset(in, &row, line->number);
 		if (rc != 0)
 			return rc < 0 ? rc : 0;
+		if (!in->o->mirror && sc_intake_check_derived(in, &row) < 0)
+			return SC_E_DATA;
 	}
 	rc = in->o->unnest ? try_elements(in, b, line, &row, refused)
 			   : try_row(in, b, line, false, &row, refused);

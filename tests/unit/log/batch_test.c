@@ -46,7 +46,8 @@ static int add(uint64_t number, const char *rows)
 
 static int commit(struct sc_log_commit *ret_commit)
 {
-	return sc_batch_commit(&batch, writer, (struct sc_log_rows){ 0 }, false, ret_commit, &err);
+	return sc_batch_commit(&batch, writer, (struct sc_log_rows){ 0 }, SC_BATCH_MESSAGES,
+			       ret_commit, &err);
 }
 
 static void begin(int on_refusal)

@@ -1,8 +1,8 @@
 /*
- * intake_mirror.c: the times of mirrored rows.
+ * intake_times.c: the times that mirrored and derived rows bring with them.
  *
  * A log's times never decrease, so the engine raises an older one. A copy reports that and continues.
- * An import stops before a row whose time would change by more than a recorder's clock can explain.
+ * An import or a source stops before a row whose time would change by more than a recorder's clock can explain.
  */
 #include <inttypes.h>
 #include <sys/param.h>
@@ -83,15 +83,48 @@ void sc_intake_note_mirrored(struct sc_intake *in, const struct sc_batch_row *ro
 	in->latest_us = MAX(in->latest_us, row->time_us);
 }
 
-/* Another writer may append at any time, so the commit is conditional on the state that was checked. */
-static int commit_import(struct sc_log *log, struct sc_batch *b, struct sc_log_rows terms,
-			 struct sc_log_commit *ret_commit, struct sc_err *err)
+/* The log's own time is compared at the commit, since another run may be storing the same lines. */
+int sc_intake_check_derived(struct sc_intake *in, const struct sc_batch_row *row)
+{
+	if (in->times == SC_TIMES_UNKNOWN)
+		in->times = row->time_us ? SC_TIMES_GIVEN : SC_TIMES_ABSENT;
+	if ((in->times == SC_TIMES_GIVEN) != (row->time_us != 0)) {
+		sc_err_set(in->err, SC_E_DATA, TRIED, "only some lines have a time");
+		return sc_err_next(in->err, "print [offset,time,msg] for every row, or for none");
+	}
+	in->latest_us = MAX(in->latest_us, row->time_us);
+	return check_order(row->time_us, in->latest_us, in->err);
+}
+
+/* Checks the rows that SOURCE, which may be empty, has not stored yet against the log's latest time. */
+static int check_new_rows(struct sc_log *log, const struct sc_batch *b, struct sc_span source,
+			  int64_t latest_us, struct sc_err *err)
 {
 	int64_t oldest_us = INT64_MAX;
+	uint64_t stored = 0;
+	const int rc = source.len ? sc_log_source(log, source, &stored, err) : 0;
+
+	if (rc < 0)
+		return rc;
+	for (size_t i = 0; i < b->count; i++)
+		if (!source.len || b->offsets[i] > stored)
+			oldest_us = MIN(oldest_us, b->times_us[i]);
+	if (check_order(oldest_us, latest_us, err) == 0)
+		return 0;
+	if (source.len)
+		sc_err_next(err, "derive each source into a log of its own, which sc-catchup can "
+				 "merge, or omit the reader's --times");
+	return SC_E_DATA;
+}
+
+/* Another writer may append at any time, so the commit is conditional on the state that was checked. */
+static int commit_at_new_offsets(struct sc_log *log, struct sc_batch *b, struct sc_log_rows terms,
+				 struct sc_log_commit *ret_commit, struct sc_err *err)
+{
+	const uint64_t required = terms.if_next;
+	uint64_t tried = 0;
 	int rc = SC_E_REFUSED;
 
-	for (size_t i = 0; i < b->count; i++)
-		oldest_us = MIN(oldest_us, b->times_us[i]);
 	while (rc == SC_E_REFUSED) {
 		struct sc_state state;
 
@@ -99,13 +132,13 @@ static int commit_import(struct sc_log *log, struct sc_batch *b, struct sc_log_r
 		if (rc < 0)
 			return rc;
 		sc_journal_leave_out(log, &state);
-		if (state.next ==
-		    terms.if_next) /* the last attempt was refused for another reason */
+		terms.if_next = required ? required : state.next;
+		if (terms.if_next == tried) /* the last attempt was refused for another reason */
 			return SC_E_REFUSED;
-		terms.if_next = state.next;
-		rc = check_order(oldest_us, state.last_us, err);
+		tried = terms.if_next;
+		rc = check_new_rows(log, b, terms.source, state.last_us, err);
 		if (rc == 0)
-			rc = sc_batch_commit(b, log, terms, true, ret_commit, err);
+			rc = sc_batch_commit(b, log, terms, SC_BATCH_TIMES, ret_commit, err);
 	}
 	return rc;
 }
@@ -165,11 +198,13 @@ void sc_intake_report_raised(struct sc_intake *in)
 	in->o->warn(&warning);
 }
 
-int sc_intake_commit_mirrored(struct sc_intake *in, struct sc_batch *b, struct sc_log_rows terms,
-			      struct sc_log_commit *ret_commit, struct sc_err *err)
+int sc_intake_commit_timed(struct sc_intake *in, struct sc_batch *b, struct sc_log_rows terms,
+			   struct sc_log_commit *ret_commit, struct sc_err *err)
 {
-	int rc = b->offsets[0] ? sc_batch_commit(b, *in->log, terms, true, ret_commit, err)
-			       : commit_import(*in->log, b, terms, ret_commit, err);
+	int rc = in->o->mirror && b->offsets[0]
+			 ? sc_batch_commit(b, *in->log, terms, SC_BATCH_TIMES_AND_OFFSETS,
+					   ret_commit, err)
+			 : commit_at_new_offsets(*in->log, b, terms, ret_commit, err);
 
 	if (rc < 0 || !ret_commit->raised)
 		return rc;
