@@ -39,6 +39,7 @@ from outages import bench_outages
 from peer_programs import free_port, unpacked, wait_for, why_missing
 from pipeline import pipeline_benches
 from questions import bench_questions
+from raw import bench_raw
 from recording import recording_benches
 from replication import bench_replication
 from search import bench_search
@@ -568,6 +569,7 @@ BENCHES = {"fanout": bench_fanout, "lagging": bench_lagging, "bulk": bench_bulk,
            "books": lambda b: bench_books(b, record),
            "local_segments": lambda b: bench_local_segments(b, record),
            "options": lambda b: bench_options(b, record, missing),
+           "raw": lambda b: bench_raw(b, record, missing),
            "cursor": lambda b: bench_cursor(b, record, missing),
            "search": lambda b: bench_search(b, record, missing),
            "questions": lambda b: bench_questions(b, record),
@@ -581,8 +583,8 @@ BENCHES = {"fanout": bench_fanout, "lagging": bench_lagging, "bulk": bench_bulk,
            "arrow": lambda b: bench_arrow(b, record, missing),
            **pipeline_benches(record, missing)}
 # These take about 39 minutes on two 2 GHz cores.
-DEFAULT_GROUPS = ("capture", "split", "standby", "append", "bulk", "cursor", "durable", "transfer", "options", "search",
-                  "s3_replay", "fill", "outages", "channels", "questions", "streams", "feed_latency", "reconnect")
+DEFAULT_GROUPS = ("capture", "split", "standby", "append", "bulk", "cursor", "durable", "transfer", "options", "raw",
+                  "search", "s3_replay", "fill", "outages", "channels", "questions", "streams", "feed_latency", "reconnect")
 
 
 def main():
