@@ -24,6 +24,15 @@ load healthy-jobs
 	cron 'sc-seal data/t --force --keep-rows $count' 'stored data/t --from earliest' 'cat new'
 }
 
+@test "cron seals and merges under age limits that no row has reached" {
+	cron 'sc-seal data/t --force --compact --archive backup --keep-local 7d --keep-archive 1y' \
+		'stored data/t; sc-catchup -p backup/t' 'cat rows rows'
+}
+
+@test "cron keeps a week of an import, with a row a minute and no --age" {
+	store=dated cron 'sc-seal data/t --age none --compact --archive backup --keep-local 7d' 'sc-catchup -p data/t' 'cat rows'
+}
+
 @test "cron trims what it has archived" {
 	cron 'sc-seal data/t --force --archive backup; sc-log trim -q data/t --before $last' 'sc-catchup -p backup/t' 'cat rows'
 }
