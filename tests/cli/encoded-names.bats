@@ -34,6 +34,15 @@ status_of() { curl -sS -o body -w '%{http_code}' "http://127.0.0.1:$port/$1" "${
 	[[ $(first_row caf%C3%A9) == literal && $(first_row caf%c3%a9) == café ]]
 }
 
+@test "a log that has the name as it was sent is not replaced by another while it is unavailable" {
+	mkdir data/caf%C3%A9
+	echo '{' >data/caf%C3%A9/log.json
+	serve server --dir data
+	[[ $(status_of 'caf%C3%A9?sc_tail=1') == 503 ]]
+	run ! sc-sub "$url/caf%C3%A9" --from 1 --count 1 --retry 0
+	[[ $output == *'the log cannot be read'* ]]
+}
+
 @test "a token's prefix applies to the name that is served" {
 	printf '%s\n' 'prefix café all decoded' 'prefix caf% all encoded' >tokens
 	echo decoded >decoded

@@ -30,7 +30,10 @@ struct sc_span sc_name_resolve(const struct sc_app *app, struct sc_span sent,
 		buffer[len] = rest.data[0];
 		rest = sc_span_skip(rest, read_escape(rest, &buffer[len]) ? 3 : 1);
 	}
-	if (rest.len || len == sent.len || sc_directory_host(app, sent))
+	if (rest.len || len == sent.len)
+		return sent;
+	/* A log that is unavailable has no host, but keeps its name. */
+	if (sc_directory_check(app->directory, sent) || sc_app_host(app, sent))
 		return sent;
 	return sc_span(buffer, len);
 }
