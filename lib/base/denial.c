@@ -10,6 +10,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/owner.h"
+
 #define GROUP_BYTES 8192 /* of its entry, with the names of its members */
 
 /* The last component of PATH that the caller can reach. False if the caller may read that. */
@@ -27,6 +29,13 @@ static bool find_closed(const char *path, char ret_closed[PATH_MAX], struct stat
 			 AT_EACCESS) < 0;
 }
 
+static bool group_may_read(const char *path, const struct stat *st)
+{
+	const mode_t needed = S_ISDIR(st->st_mode) ? S_IRGRP | S_IXGRP : S_IRGRP;
+
+	return (st->st_mode & needed) == needed && !sc_owner_has_acl(path);
+}
+
 bool sc_denial_name_group(const char *path, struct sc_err *err)
 {
 	char closed[PATH_MAX], entry[GROUP_BYTES], number[16];
@@ -34,7 +43,8 @@ bool sc_denial_name_group(const char *path, struct sc_err *err)
 	const char *name = number;
 	struct stat st;
 
-	if (!find_closed(path, closed, &st) || !(st.st_mode & S_IRGRP) || group_member(st.st_gid))
+	if (!find_closed(path, closed, &st) || !group_may_read(closed, &st) ||
+	    group_member(st.st_gid))
 		return false;
 	if (st.st_gid == 0) /* that would open far more than this path */
 		return false;

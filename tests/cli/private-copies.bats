@@ -153,6 +153,19 @@ set_up_service() {
 	done
 }
 
+@test "a refusal names no group that could not read the directory either" {
+	set_up_service
+	"${service[@]}" sc-seal lib/t --force --archive backups
+	chmod 740 backups/t
+	run -77 "${stranger[@]}" sc-catchup backups/t
+	[[ $output != *usermod* ]]
+	chmod 700 backups/t
+	setfacl -m u:4203:rX backups/t || skip "this needs setfacl, and a file system with ACLs"
+	run -77 "${member[@]}" sc-catchup backups/t
+	run -77 "${stranger[@]}" sc-catchup backups/t
+	[[ $output != *usermod* ]]
+}
+
 @test "what root archives, backs up and restores for a service passes the service's check" {
 	set_up_service
 	install -d -m 755 roots
