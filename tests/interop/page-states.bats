@@ -57,14 +57,17 @@ start_minio() {
 	for name in binance-btcusdt-{trades,depth} "<b>$(printf %060d 0)"; do
 		create "$name"
 	done
-	mkdir backup
+	mkdir backup kept
 	sc-seal data/{binance-btcusdt-depth,'<b>'*} --archive backup --force
+	create behind
+	sc-seal data/behind --archive kept --force
+	create behind 2
 	start feed "${in_network[@]}" "$SC_TESTS/cli/peer.py" run 'until [ -e send ] || [ ! -e feed.out ]; do sleep 0.02; done' text 1
 	wait_for test -s feed.out
 	start capture "${in_network[@]}" sc-capture "ws://127.0.0.1:$(head -n 1 feed.out)/" --log data/feed
 	wait_for test -s data/feed/.status/capture
 	rm -r backup
-	ready server "${in_network[@]}" sc-serve data/{feed,binance-*,'<b>'*} more-{1..36}=data/binance-btcusdt-trades
+	ready server "${in_network[@]}" sc-serve data/{feed,behind,binance-*,'<b>'*} more-{1..35}=data/binance-btcusdt-trades
 	browse states capture
 	sc-log check data/feed
 }

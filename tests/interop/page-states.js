@@ -64,6 +64,10 @@ async function checkDeletedBackup() {
 	await tabs.desktop.locator('#streams tr:has([aria-current=true])', { hasText: 'not seen' }).waitFor();
 	await shows('#notice code', "sc-seal 'data/<b>000");
 	await inspect('backup');
+	await tabs.desktop.selectOption('#sort', 'archive');
+	const labels = await tabs.desktop.locator('#streams td:last-child').allTextContents();
+	assert.match(labels.join(), /^not seen,not seen,[^,]+ behind,/);
+	await tabs.desktop.selectOption('#sort', 'name');
 }
 
 // Once the page has drawn a response from after laterMs, the outage is at least that long, and shorter than this script's run.

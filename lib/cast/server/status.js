@@ -228,7 +228,7 @@ const sortKeys = { // descending; ties stay in name order
   subscribers: stream => stream.subscribers,
   lag: largestLag,
   size: stream => localBytes(stream) || 0,
-  archive: stream => stream.error || stream.archive_problem ? Number.MAX_VALUE : stream.unarchived_ms ?? -1,
+  archive: stream => stream.archive_unseen || archiveLabel(stream)[1] === 'bad' ? Number.MAX_VALUE : stream.unarchived_ms ?? -1,
 }
 const streamLinks = () => [...$('streams').querySelectorAll('a')]
 const focusList = () => $('streams').querySelector('[tabindex="0"]')?.focus()
