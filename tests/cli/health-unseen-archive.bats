@@ -69,8 +69,11 @@ has_metric() { curl -fsS "http://127.0.0.1:$port/metrics" | grep -qxF "sc_stream
 	done
 }
 
-@test "the warning hides nothing critical: a failed upload, or rows that only the archive had" {
+@test "the warning hides nothing critical: an empty mount point, a failed upload, or rows that only the archive had" {
 	mv backup away
+	mkdir backup
+	run -2 sc-log check data/t
+	rmdir backup
 	sc-log append -q data/t <<<4
 	run ! sc-seal data/t --archive backup --force
 	run -2 sc-log check data/t
