@@ -14,7 +14,7 @@ static bool read_escape(struct sc_span text, char *ret_byte)
 	if (text.len < 3 || text.data[0] != '%' ||
 	    !sc_hex_decode(&byte, 1, sc_span(text.data + 1, 2)))
 		return false;
-	if (byte < 0x80 && !memchr(ENCODED_ASCII, byte, strlen(ENCODED_ASCII)))
+	if (byte < 0x80 && (byte == 0 || !strchr(ENCODED_ASCII, byte)))
 		return false;
 	*ret_byte = (char)byte;
 	return true;
