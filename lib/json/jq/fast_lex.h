@@ -17,6 +17,7 @@ struct sc_fast_parser {
 	unsigned nesting;
 	unsigned variable_count;
 	struct sc_span variables[SC_FAST_VARIABLES_MAX]; /* in scope, by slot */
+	const char *operand;                             /* what follows the last +, * or / */
 	const struct sc_fast_node *last_term;
 	struct sc_fast_node *unused; /* stands for any node after a failure */
 };
