@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # jq's strptime applies the zone that it reads, and strftime does not label local time as UTC.
+# shellcheck disable=SC2016 # jq has variables
 
 load ../lib/common
 
@@ -53,4 +54,28 @@ map() {
 	[[ $output == '["17:30 EDT","17:30","21:30 UTC"]' ]]
 	TZ=UTC run -0 map '.t | localtime | strftime("%R %Z")' '{"t":1602797400}'
 	[[ $output == '"21:30 UTC"' ]]
+}
+
+@test "a program that uses local time is refused if TZ names a zone without a file" {
+	local program zone
+
+	mkdir none
+	export TZDIR=$PWD/none TZ=America/Nowhere
+	for program in 'strflocaltime("%R")' 'localtime[3]' '{h: localtime}' '[1, localtime]' '"\(localtime)"'; do
+		run -78 map ".t | $program" '{"t":1719792000}'
+		[[ $output == *"'America/Nowhere'"*TZ=UTC* ]]
+	done
+	run -78 sc-capture --source-cmd 'echo 1' --log c --map 'strflocaltime("%R")'
+	[[ ! -e c ]]
+	for zone in UTC Etc/UTC GMT; do
+		TZ=$zone run -0 map '.t | strflocaltime("%R")' '{"t":1719792000}'
+		[[ $output == '"00:00"' ]]
+	done
+	TZ=:/etc/localtime run -0 map '.t | localtime | length' '{"t":1719792000}'
+}
+
+@test "a key named localtime needs no zone" {
+	TZ=America/Nowhere run -0 map '[.localtime, {localtime}, {a: 1, localtime: "localtime"}.localtime, # localtime
+		(.localtime as $localtime | $localtime | todate)]' '{"localtime":0}'
+	[[ $output == '[0,{"localtime":0},"localtime","1970-01-01T00:00:00Z"]' ]]
 }
