@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "cli/pacing.h"
 #include "cli/rerun.h"
 #include "sc-log.h"
 
@@ -123,7 +124,8 @@ int report_end(const struct sc_intake_options *in, const struct sc_intake_result
 	if (rc == 0 && (unstored || (result->output_closed && has_unread_input(in->in_fd)))) {
 		rc = sc_err_set(err, SC_E_PARTIAL, "stopped before the end of the input", "%s",
 				signum ? "a signal arrived" : "standard output was closed");
-		sc_err_next(err, "resume at line %" PRIu64, progress.handled + 1);
+		if (!sc_pacing_has_promised())
+			sc_err_next(err, "resume at line %" PRIu64, progress.handled + 1);
 	}
 	if (rc < 0) {
 		sc_err_field_u64(err, "rows", result->rows);

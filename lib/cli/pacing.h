@@ -23,6 +23,7 @@
 
 /* Call it before each read of FD. True: FD is paced, and the promise is given. */
 bool sc_pacing_accept(int fd);
+bool sc_pacing_has_promised(void); /* this process, so a cursor keeps the position of its input */
 /* For the pipe's other end. The promise is visible only until the pipe is resized. */
 bool sc_pacing_is_accepted(int fd);
 

@@ -65,6 +65,19 @@ kills() { python3 "$SC_TESTS/cli/writer_kills.py" "${SC_ROUNDS:-6}" "$@"; }
 	[[ $(<c) == 1 && $(sc-log read copy) == '[1,{"n":1}]' ]]
 }
 
+@test "a writer that fails does not advise omitting lines, which the cursor does" {
+	printf '%s\n' 1 2 '"longer than the limit"' | sc-log append -q src
+	sc-log create --max-message 10 small
+	serve server --publish small
+	for writer in 'sc-log append -q --pairs small' "sc-pub -q --pairs $url/small"; do
+		run ! bash -c "sc-log read src | $writer"
+		[[ $output == *'omit them'* ]]
+		rm -f c
+		run ! bash -c "sc-log read src --cursor c | $writer"
+		[[ $output != *'omit them'* && $(<c) == 2 ]]
+	done
+}
+
 @test "a server that hangs and then dies leaves the cursor before the rows that it lacks" {
 	add 1 1
 	serve server --publish copy
