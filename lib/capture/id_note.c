@@ -80,15 +80,33 @@ static int read_position(struct sc_id_note *n, struct sc_log *log, uint64_t feed
 	return rc < 0 ? rc : strcmp(value, MOVED) != 0;
 }
 
-static int take_over(struct sc_id_note *n, struct sc_log *log, struct sc_err *err)
+static int find_latest(struct sc_log *log, uint64_t request, uint64_t *ret_feed, struct sc_err *err)
 {
 	char name[NAME_SIZE], value[SC_NOTE_MAX + 1];
-	uint64_t latest = n->request; /* which is the feed without a map */
 	int rc;
 
-	snprintf(name, sizeof(name), MAP_NAME, n->request);
+	snprintf(name, sizeof(name), MAP_NAME, request);
 	rc = find(log, name, value, err);
-	sc_u64_parse(sc_span_str(value), &latest);
+	*ret_feed = request; /* which is the feed without a map */
+	sc_u64_parse(sc_span_str(value), ret_feed);
+	return rc;
+}
+
+uint64_t sc_id_note_donor(struct sc_log *log, uint64_t request, uint64_t feed)
+{
+	struct sc_id_note n = { .sum = 0 };
+	uint64_t latest;
+
+	if (read_position(&n, log, feed, NULL) != 0 || find_latest(log, request, &latest, NULL) < 0)
+		return 0;
+	return read_position(&n, log, latest, NULL) == 1 ? latest : 0;
+}
+
+static int take_over(struct sc_id_note *n, struct sc_log *log, struct sc_err *err)
+{
+	uint64_t latest;
+	int rc = find_latest(log, n->request, &latest, err);
+
 	if (rc < 0 || latest == n->feed || sc_feed_is_recorded(sc_log_path(log), latest))
 		return rc;
 	rc = read_position(n, log, latest, err);

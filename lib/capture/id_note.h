@@ -12,6 +12,7 @@
 
 #include "base/bytes.h"
 #include "base/err.h"
+#include "log/log.h"
 
 #define SC_EVENT_ID_MAX 16384 /* bytes; common servers accept no longer header */
 
@@ -29,6 +30,8 @@ struct sc_id_note {
 /* NOTE is zero. REQUEST and FEED are from sc_feed_hash, without and with the map. */
 int sc_id_note_read(struct sc_id_note *note, const char *log, uint64_t request, uint64_t feed,
 		    struct sc_err *err);
+/* The feed whose position FEED would take over if that capture had ended, or 0. */
+uint64_t sc_id_note_donor(struct sc_log *log, uint64_t request, uint64_t feed);
 /* Appends the marks (capture/ledger.h) for the position after the next ROWS rows. ID is UTF-8, or empty. */
 int sc_id_note_mark(struct sc_id_note *note, struct sc_bytes *out, uint64_t rows, struct sc_span id,
 		    uint64_t sum, uint64_t refusals);

@@ -24,6 +24,8 @@ struct sc_feed_writer_options {
 	bool has_arrivals;                   /* each row follows a mark with its time */
 	int64_t pending_ms;                  /* by which that may precede its commit */
 	const char *source;                  /* or NULL; the lines are then pairs, of late rows */
+	uint64_t request;                    /* for capture/id_note.h, or 0 if no event id is kept */
+	int64_t donor_wait_ms;               /* for the capture whose event id this one would take over */
 	struct sc_feed_report *report; /* with a source, a zeroed one, which is never written */
 	void (*ready)(void *arg);      /* the log is open, and this node leads */
 	void (*stored)(void *arg);     /* there are new receipts (capture/ledger.h) */

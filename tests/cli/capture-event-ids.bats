@@ -20,6 +20,7 @@ record_later() {
 	"${with_clock[@]}" sc-capture "$url" --sse --log t --retry-wait 10ms "$@"
 }
 
+has_feed_lock() { (($(cat "/proc/${sc_pids[$1]}/fdinfo/"* | grep -c OFDLCK) >= 2)); } # the first says that it runs
 check_missed() { "${with_clock[@]}" sc-log check t --max-missed 10m; }
 
 # responses RESPONSE...: one for each request, and the last for all further ones.
@@ -131,6 +132,28 @@ start_replaying_feed() {
 	record -n 2
 	record -n 1 --map 'select(.)'
 	holds 1 2 3 4 5 6 7 8 9
+}
+
+@test "an edited map waits for a capture that is ending, but --for leaves it time to record" {
+	start_replaying_feed
+	seq 2 >events
+	start old sc-capture --sse "$url" --log t
+	wait_for holds 1 2
+	seq 3 >events
+	stop_clock
+	start new "${with_clock[@]}" sc-capture --sse "$url" --log t --map '. * 10' -n 1
+	wait_for has_feed_lock new
+	stop old
+	wait_for ticking 0.1 sc_gone "${sc_pids[new]}"
+	holds 1 2 30
+	[[ $(<new.err) != *'another capture'* ]]
+
+	start old sc-capture --sse "$url" --log t --map '. * 10'
+	wait_for has_feed_lock old
+	start third "${with_clock[@]}" sc-capture --sse "$url" --log t --map '. * 100' --for 1900ms
+	wait_for has_feed_lock third
+	wait_for ticking 0.1 has third.err 'another capture'
+	wait_for holds 1 2 30 100 200 300
 }
 
 @test "two maps that record at once keep separate ids, in whichever order they start" {
