@@ -9,7 +9,7 @@ load healthy-jobs
 @test "a restart script signals a capture, and starts the next at once" {
 	cron 'capture() { exec sc-capture -q --source-cmd "cat part; exec sleep 600" --log data/u "$@"; }
 		head -n $((count - 1)) new >part; capture & await_row data/u $((last - 1))
-		tail -n 1 new >part; kill $!; (capture -n 1); wait $!' 'stored data/u' 'cat rows'
+		tail -n 1 new >part; kill $!; (capture -n 1); wait $! || (($? == 143))' 'stored data/u' 'cat rows'
 }
 
 @test "a capture starts while the one before ends by its count" {
