@@ -39,6 +39,14 @@ load healthy-jobs
 	first_rows=1 cron 'sc-capture -q $feed/counter --log data/u -n $count' 'stored data/u' 'cat rows'
 }
 
+@test "a map and a rule read the names of events, which the log's schema lacks" {
+	echo '{"n":1}' | sc-log schema -q >n.json
+	echo 'select(."$event" == "even") | {n}' >map
+	echo '."$event" == "shutdown"' >rule
+	cron 'sc-capture -q $feed/named --log data/typed --schema n.json -n $count --map "$(<map)" --exit-on "$(<rule)"' \
+		'stored data/typed | jq .n' 'seq 2 2 $last'
+}
+
 @test "a poll of a snapshot that has not changed" {
 	cron 'sc-capture -q $feed/snapshot --log data/u -n 1; echo open' 'stored data/u | jq -r .state | diff - out' true
 }

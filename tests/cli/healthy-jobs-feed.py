@@ -7,6 +7,7 @@ The path selects a kind of feed:
     /flaky       like /exact, but each resumption first meets two responses with status 500
     /overloaded  like /exact, but each resumption first meets an error event
     /paged       like /exact, but ends each response after 500 events
+    /named       like /exact, but the events are named odd and even
     /counter     never replays: sends the lines of `new`, with ids that start at 1
     /snapshot    sends one event that never changes
     /answer      sends the lines of `new` without ids, then [DONE], and ends the response
@@ -48,6 +49,8 @@ class Feed(http.server.BaseHTTPRequestHandler):
             self.respond(events("rows", last - 1))
         elif self.path == "/paged":
             self.respond(events("rows", last)[:500], stays=False)
+        elif self.path == "/named":
+            self.respond(f"event: {('even', 'odd')[n % 2]}\n{event}" for n, event in enumerate(events("rows", last), last + 1))
         elif self.path == "/counter":
             self.respond(events("new"))
         elif self.path == "/snapshot":

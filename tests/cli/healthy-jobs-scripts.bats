@@ -45,6 +45,17 @@ load healthy-jobs
 	cron 'sc-log read -q data/t -p --from earliest -c c; sc-catchup -q data/t -p --from earliest -c d >>other' 'cat out other' 'cat rows rows'
 }
 
+@test "a script states the offset that follows its cursor" {
+	cron 'sc-log read data/t -p -c c --from $((last - count + 1))
+		sc-sub -q $url/t -p -c d --from $((last - count + 1)) --until-end >>other' 'cat out other' 'cat rows rows'
+}
+
+@test "a run starts while the one before still has the cursor" {
+	cron 'rm -f begun; sc-log read data/t -p -c c --count 1 --exec "cat; touch begun; sleep 0.1" &
+		until [[ -e begun ]]; do sleep 0.02; done
+		sc-log read data/t -p -c c --count $((count - 1)); wait $!' 'cat out' 'cat rows'
+}
+
 @test "a cursor wins over --since and --last" {
 	cron 'sc-sub -q $url/t -p --since 1h -c c --until-end; sc-log read -q data/t -p --last 20 -c d >>other' 'cat out other' 'cat rows rows'
 }

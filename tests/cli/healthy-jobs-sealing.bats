@@ -77,6 +77,13 @@ load healthy-jobs
 		sc-seal data --archive backup' 'sc-catchup -p backup/@t' 'cat rows'
 }
 
+@test "logs are created beside another program's log.json, and an operator keeps notes in a log's directory" {
+	mkdir project
+	echo '{"level":"info"}' >project/log.json
+	cron 'sc-log append -q --create project/logs/$round <new; mkdir -p project/logs/1/notes; cp project/log.json project/logs/1/notes
+		sc-seal project/logs --archive backup' 'for log in backup/*; do sc-catchup -p $log; done' 'cat rows'
+}
+
 @test "cron names a directory and its subdirectory" {
 	cron 'sc-log read data/t | sc-log append -q --create --source t more/derived/copy
 		sc-log append -q --create more/empty </dev/null; sc-seal more more/derived --archive backup' 'sc-catchup -p backup/copy' 'cat rows'
