@@ -43,6 +43,23 @@ hold() {
 	sc-catchup --archive none new/t | cmp - expected
 }
 
+@test "a verification requests later segments too, and gives the hash of the local rows" {
+	make_archive 8 60
+	hold 3 6
+	timeout 20 sc-log verify "$archive" --json >remote
+	[[ $(jq -er .hash remote) == "$(sc-log verify t --json | jq -er .hash)" ]]
+	hold 3 6
+	timeout 20 sc-catchup --verify "$archive"
+}
+
+@test "a verification finds damage in a segment that was downloaded ahead" {
+	make_archive 8 60
+	printf damaged | dd of="s3/bucket/t/sealed/${segments[6]}" bs=1 seek=1000 conv=notrunc status=none
+	hold 3 6
+	run -65 timeout 20 sc-log verify "$archive"
+	[[ $output == *"${segments[6]}"* ]]
+}
+
 @test "large segments are read and restored in chunks" {
 	make_archive 3 1600
 	sc-catchup "$archive" | cmp - expected
