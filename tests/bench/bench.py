@@ -5,6 +5,7 @@
 
 Each figure is a ratio of medians. The two sides take turns, round by round, so that a machine that is busy is busy for both.
 The peers come from setup.sh, which run.sh runs first; a row whose peer is missing gives the reason.
+A group that fails does not stop the others; the run then ends with its name and status 1.
 Everything is on loopback and in one temporary folder (on the file system that is to be measured: --tmp).
 """
 import argparse
@@ -18,6 +19,7 @@ import subprocess
 import sys
 import tempfile
 import time
+import traceback
 
 from append import bench_append, time_appends
 from archive_age import bench_archive_age
@@ -100,6 +102,19 @@ class Bench:
         for child in list(self.children):
             self.stop(child)
         shutil.rmtree(self.dir, ignore_errors=True)
+
+    def run_group(self, group):
+        """Whether GROUP succeeded. The processes and files of one that failed would disturb the next."""
+        try:
+            group(self)
+            return True
+        except SystemExit as failure:
+            print(failure, file=sys.stderr)
+        except Exception:
+            traceback.print_exc()
+        self.close()
+        os.makedirs(self.dir, 0o700, exist_ok=True)
+        return False
 
     def serve(self, *args, stdin=None, stderr=None):
         """Start sc-serve, wait until it listens; the process and its port."""
@@ -618,12 +633,13 @@ def main():
     b.questions_mb = o.questions_mb
     b.archive_segments = o.archive_segments
     b.durable_parts, b.durable_peers = o.durable_parts, o.durable_peers
-    seconds = {}
+    seconds, failed = {}, []
     try:
         print("%-50s %14s %14s  %-34s %6s" % ("what", "ours", "theirs", "against", "ratio"))
         for name in names:
             began = time.monotonic()
-            BENCHES[name](b)
+            if not b.run_group(BENCHES[name]):
+                failed.append(name)
             seconds[name] = round(time.monotonic() - began, 1)
             print("(group %s took %.0f s)" % (name, seconds[name]), flush=True)
         print("(total: %.1f minutes)" % (sum(seconds.values()) / 60))
@@ -631,7 +647,9 @@ def main():
         b.close()
     if o.json:
         with open(o.json, "w") as f:
-            json.dump({"cpus": os.cpu_count(), "figures": results, "seconds": seconds}, f, indent=1)
+            json.dump({"cpus": os.cpu_count(), "figures": results, "seconds": seconds, "failed": failed}, f, indent=1)
+    if failed:
+        sys.exit("bench: these groups failed: " + ", ".join(failed))
     return 0
 
 
