@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # A capture that starts while the previous one of its feed is ending waits for it.
 # SC_ROUNDS sets the number of captures that follow each other.
+# run: large SC_ROUNDS=50
 # shellcheck disable=SC2154,SC2016 # the library sets the variables; sh expands the others
 
 load ../lib/common

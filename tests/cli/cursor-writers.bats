@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # A reader with a cursor, piped straight into one of sc's writers, passes no row that is not stored, and needs few commits.
-# SC_ROUNDS=100 kills each writer and server that often.
+# SC_ROUNDS is the number of kills of each writer and server.
+# run: large SC_ROUNDS=100
 # shellcheck disable=SC2154,SC2086 # bats and common.bash set the variables; a reader is a list of words
 
 load ../lib/common
