@@ -73,6 +73,13 @@ load healthy-jobs
 		--log data/u -n $count' 'stored data/u' 'cat rows'
 }
 
+@test "a service records a log file, which is rotated while it is stopped" {
+	message='n % 2 ? "GET /" n : "{\"n\":" n "}"' store='tee -a app.log | sc-log append -q --wrap data/t' \
+		between='echo "GET /unread" | tee -a rows >>app.log; mv app.log app.log.1; touch -d "-1 minute" app.log.1; gzip app.log.1' \
+		service 'FILE=app.log sc-capture -q --options-file "$SC_ROOT/examples/feeds/file.options" --log data/u' \
+		'sc-log read -q -r data/u' 'cat rows'
+}
+
 @test "a map drops heartbeats, and its rules match none of the messages" {
 	message='n % 2 ? "{\"ping\":1}" : "{\"error\":null,\"data\":{\"n\":" n "}}"' \
 		cron 'sc-capture -q $feed/exact --map ".data // empty | .n" --exit-on .error --sequence "(.data.n // empty) / 2" \
