@@ -24,6 +24,9 @@
 #include "log/report/side.h"
 
 #define TRIED "cannot recover"
+#define LOG_FILE \
+	"to record a log file, set FILE to its name, and use --options-file with the recipe " \
+	"feeds/file.options (see sc-guide(7)); sc-log append stores plain rows once"
 #define WRITE_BYTES (256U << 10)
 
 struct recovery {
@@ -239,9 +242,13 @@ static int not_a_record(const struct entry *e, struct sc_err *err)
 	sc_err_set(err, SC_E_DATA, TRIED, "line %" PRIu64 " is not a record of " SC_REFUSED_FILE,
 		   e->number);
 	if (e->line.data[0] == '-' || e->line.data[0] == '#') /* an option or a comment */
-		return sc_err_next(err, "if it is a file of options, put --options-file before it");
-	return sc_err_next(err, "specify that file of a log, or delete the line if it is "
-				"incomplete; sc-log append stores plain rows");
+		return sc_err_next(err, LOG_FILE
+				   "; if it is a file of options, put --options-file before it");
+	if (e->number == 1)
+		return sc_err_next(err,
+				   LOG_FILE "; to recover messages, specify that file of a log, "
+					    "or delete the line if it is incomplete");
+	return sc_err_next(err, "delete the line if it is incomplete");
 }
 
 static int each_entry(struct recovery *r, FILE *file,
