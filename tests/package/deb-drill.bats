@@ -253,6 +253,19 @@ records_again() {
 	[[ -z $(find root/etc/systemd -name 'sc-*') ]]
 }
 
+@test "the unchanged sc-capture@ records a log file that only the group adm can read" {
+	quietly in_root apt-get install python3
+	inside sh -c 'cd /var/log && install -m 640 -g adm /dev/null shop.log && seq 3 >shop.log'
+	printf '%s\n' FILE=/var/log/shop.log "SC_CAPTURE_OPTIONS='--options-file /usr/share/sc/feeds/file.options'" >root/etc/sc/capture-shop
+	inside usermod -aG adm sc
+	inside systemctl start sc-capture@shop
+	wait_for is_after /var/lib/sc/shop 2
+	inside sh -c 'cd /var/log && mv shop.log shop.log.1 && install -m 640 -g adm /dev/null shop.log && seq 4 6 >shop.log'
+	inside systemctl restart sc-capture@shop
+	wait_for is_after /var/lib/sc/shop 5
+	prints <(seq 6) inside sc-log read -q -r /var/lib/sc/shop
+}
+
 @test "a coloured line in the journal reaches the mail server, through the unchanged sc-sub@" {
 	seq -f 'old disk %g' 5000 | inside systemd-cat
 	follow 'Run a script as a service' 2
