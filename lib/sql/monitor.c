@@ -94,9 +94,18 @@ void sc_sql_show_download(struct sc_sql *sql, uint64_t done, uint64_t total)
 
 void sc_sql_warn(struct sc_sql *sql, const struct sc_err *warning)
 {
+	struct sc_bytes *list = &sql->reported->bytes;
+	size_t known;
+
 	pthread_mutex_lock(&sql->terminal);
-	sc_progress_clear(&sql->progress);
-	sql->options->store.warn(warning);
+	known = list->len;
+	sc_db_putf(sql->reported, "\n%s: %s\n", warning->object, warning->reason);
+	if (list->len > known && memmem(list->data, known, list->data + known, list->len - known)) {
+		list->len = known;
+	} else {
+		sc_progress_clear(&sql->progress);
+		sql->options->store.warn(warning);
+	}
 	pthread_mutex_unlock(&sql->terminal);
 }
 

@@ -37,7 +37,7 @@ static void warn_if_unrecorded(const struct sc_sql_view *view, const char *name,
 		return;
 	sc_err_set(&warning, SC_E_REFUSED, "cannot list outages in", SC_OUTAGES_NO_RECORD);
 	sc_err_on(&warning, "view", name);
-	view->sql->options->store.warn(&warning);
+	sc_sql_warn(view->sql, &warning);
 }
 
 /* It is in a schema that is searched last, so a query may use the name for a table of its own. */
@@ -50,7 +50,8 @@ int sc_sql_outages_define(struct sc_sql_view *view, const char *query, struct sc
 
 	snprintf(name, sizeof(name), "%s" SUFFIX, view->name);
 	if (!strcasestr(query, name)) {
-		warn_of_outages(view);
+		if (!view->sql->is_rerun)
+			warn_of_outages(view);
 		return 0;
 	}
 	for (size_t i = 0; i < view->sql->options->input_count; i++)

@@ -104,6 +104,14 @@ bool sc_sql_contains(struct sc_span text, const char *parts)
 	return false;
 }
 
+bool sc_sql_has_name(const char *script, struct sc_span name)
+{
+	for (struct sc_sql_token t = sc_sql_token(script); t.kind; t = sc_sql_token(t.end))
+		if (t.kind == SC_SQL_NAME && sc_sql_same_name(t.inner, name))
+			return true;
+	return false;
+}
+
 char *sc_sql_find_word(struct sc_span text, const char *word)
 {
 	const char *end = text.data + text.len;

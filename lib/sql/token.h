@@ -19,6 +19,8 @@ bool sc_sql_token_is(struct sc_sql_token token, const char *words);
 bool sc_sql_token_spells(struct sc_sql_token token, const char *value);
 /* Whether TEXT contains one of the PARTS, which spaces separate. Ignores case. */
 bool sc_sql_contains(struct sc_span text, const char *parts);
+/* Whether SCRIPT has that NAME, in any case, outside its strings and comments. */
+bool sc_sql_has_name(const char *script, struct sc_span name);
 /* The first WORD in TEXT that is not part of a longer word, or NULL. */
 char *sc_sql_find_word(struct sc_span text, const char *word);
 

@@ -219,7 +219,7 @@ alter() {
 }
 
 @test "a missing column in a log without a schema points to msg" {
-	sc-log create plain
+	echo '{"size":1}' | sc-log append -q --create plain
 	run -65 sc-sql plain 'SELECT price FROM log'
 	[[ $output == *'has no schema'*'msg->>'* ]]
 }
