@@ -3,7 +3,8 @@
     quoted.py FIRST[-LAST]
 
 The fields that hold only numbers must give the right value. A field with a word, or with more decimals than the cast has,
-must give the right value or status 65, and the same in every form.
+must give the right value or status 65, and the same in every form. So must a query that the tracer does not follow, and one that
+extracts text from msg. The latter must work with the advised cast.
 """
 
 import contextlib
@@ -38,9 +39,12 @@ def make_rows(rng):
     def field(places):
         return rng.choices([spell(rng, places), "", None], [18, 1, 1])[0]
 
+    def plain():
+        return f"{rng.uniform(0, 10 ** rng.randint(1, 4)):.2f}"
+
     rows = [
         {"i": i, "p": field(4), "q": field(8), "n": field(0), "d": {"x": field(2), "levels": [[field(2), field(6)]]}}
-        | {"word": spell(rng, 2), "fine": spell(rng, 2)}
+        | {"word": spell(rng, 2), "fine": spell(rng, 2), "even": f"{rng.uniform(100, 999):.2f}", "plain": plain()}
         for i in range(ROWS)
     ]
     rng.choice(rows)["word"] = "N/A"
@@ -79,6 +83,37 @@ def make_query(rng, rows, fields):
     )
 
 
+def make_untraced(rng, rows, a):
+    """Returns each query that hides the ordered field A, with the values of its one column."""
+    present = sorted((value_of(row, a), row["i"]) for row in rows if value_of(row, a) is not None)
+    top = [present[-1][0]]
+    return [
+        (f"WITH x AS (SELECT {a} FROM log) FROM x ORDER BY {rng.choice(['1', 'ALL'])} DESC LIMIT 1", top),
+        (f"SELECT max(x) FROM (UNPIVOT log ON {a} INTO NAME k VALUE x)", top),
+        (f"SELECT max(x) FROM (SELECT * RENAME ({a} AS x) FROM log)", top),
+        (f"SELECT max(x) FROM (PIVOT (SELECT i, {a}, 'x' AS k FROM log) ON k IN ('x') USING first({a}) GROUP BY i)", top),
+        (f"SELECT max({a}) FROM query_table('log')", top),
+        (f"SELECT max(x) FROM (FROM (SELECT i, {a} FROM log)) u(j, x)", top),
+        (f"CREATE MACRO same(x) AS x; SELECT max(same({a})) FROM log", top),
+        (f"SELECT i FROM log ORDER BY ({a}, i) LIMIT 1", [present[0][1]]),
+    ]
+
+
+def make_extraction(rng, rows, field):
+    """Returns a query that orders text from msg, and the same with a cast, each with its values."""
+    values = [value for row in rows if (value := value_of(row, field)) is not None]
+    low = rng.choice(values)
+    text = rng.choice([f"msg->>'{field}'", f"msg->>'$.{field}'", f"json_extract_string(msg, '/{field}')"])
+    sql, want = rng.choice(
+        [
+            ("SELECT max(@)::DOUBLE FROM log", [max(values)]),
+            ("SELECT v::DOUBLE FROM (SELECT @ AS v FROM log ORDER BY v DESC LIMIT 1)", [max(values)]),
+            (f"SELECT count(*) FROM log WHERE @ > '{low:f}'", [sum(x > low for x in values)]),
+        ]
+    )
+    return [(sql.replace("@", operand), want) for operand in (text, f"TRY_CAST({text} AS DOUBLE)")]
+
+
 def store(rows):
     """Returns the arguments of each form."""
     lines = "".join(json.dumps(row) + "\n" for row in rows)
@@ -94,8 +129,8 @@ def store(rows):
 def ask(form, queries, lines):
     """Returns whether the script was refused."""
     script = "".join(f"{sql};\nSELECT 1 AS end_of_result;\n" for sql, _ in queries)
-    done = subprocess.run(["sc-sql", "--infer", *form, script], input=lines, capture_output=True, text=True, check=False)
-    if done.returncode == 65 and "TRY_CAST" in done.stderr:
+    done = subprocess.run(["sc-sql", *form, script], input=lines, capture_output=True, text=True, check=False)
+    if done.returncode == 65 and ("TRY_CAST" in done.stderr or "::DOUBLE" in done.stderr):
         return True
     if done.returncode or done.stderr:
         sys.exit(f"{form} in {Path.cwd()} exited with {done.returncode}: {done.stderr}")
@@ -106,10 +141,28 @@ def ask(form, queries, lines):
     return False
 
 
+def check_untraced(rng, rows, forms, lines):
+    """Fractions of varying length may be versions, so only those may be refused."""
+    for fields, may_refuse in (["n", "plain"], False), (["p", "q"], True):
+        for query in make_untraced(rng, rows, rng.choice(fields)):
+            form = rng.choice(forms)
+            if ask(form, [query], lines) and not may_refuse:
+                sys.exit(f"{form} in {Path.cwd()} refused {query[0]}")
+
+
+def check_extractions(rng, rows, forms, lines):
+    for field in rng.choice(["p", "n"]), "plain", "even":
+        as_text, with_cast = make_extraction(rng, rows, field)
+        for form in rng.sample(forms, 2):
+            if ask(form, [as_text], lines) and (field == "even" or ask(form, [with_cast], lines)):
+                sys.exit(f"{form} in {Path.cwd()} refused {as_text[0]} needlessly, or also with a cast")
+
+
 def check(seed):
     rng = random.Random(seed)
     rows = make_rows(rng)
-    forms, lines = store(rows)
+    plain_forms, lines = store(rows)
+    forms = [["--infer", *form] for form in plain_forms]
     # In a script, one use of a field decides for all others. So one query also runs alone.
     for script in ([make_query(rng, rows, CLEAN) for _ in range(count)] for count in (QUERIES, 1)):
         for form in forms:
@@ -118,6 +171,8 @@ def check(seed):
     query = make_query(rng, rows, ["word", "fine"])
     if len({ask(form, [query], lines) for form in forms}) > 1:
         sys.exit(f"only some forms in {Path.cwd()} refused {query[0]}")
+    check_untraced(rng, rows, forms, lines)
+    check_extractions(rng, rows, [form for form in plain_forms if "declared" not in form[0]], lines)
 
 
 def main():
