@@ -28,9 +28,12 @@ static void end(void)
 
 TEST(a_new_log_and_its_parents)
 {
+	char path[PATH_MAX];
+
 	log_new(0);
-	RECORD(sc_log_create(in_log("parent/new"), &(struct sc_log_settings){ 0 }, &err), &err);
-	CHECK_CALLS("mkdir */parent", "sync */trades");
+	snprintf(path, sizeof(path), "%s/parent/new", log_dir);
+	RECORD(sc_log_create(path, &(struct sc_log_settings){ 0 }, &err), &err);
+	CHECK_CALLS("mkdir */parent", "sync */sc-log-test.??????");
 	CHECK_CALLS("mkdir */new", "sync */parent");
 	CHECK_CALLS("sync *.journal", "sync */journal", "sync */new", REPLACED("new", "log.json"));
 	log_done();
