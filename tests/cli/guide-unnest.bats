@@ -101,6 +101,21 @@ recorded() { # FEED
 	done
 }
 
+@test "a replay of the candles from inside an outage reports it" {
+	trade() { echo "[null,\"2024-01-01T00:$1Z\",{\"timestamp\":\"2024-01-01T00:$1Z\",\"symbol\":\"S\",\"price\":1}]"; }
+	outage() { echo "{\"sc_outage\":{\"kind\":\"disconnect\",\"began\":\"2024-01-01T00:$1.000000Z\",\"ended\":\"2024-01-01T00:$2.000000Z\"}}"; }
+	replay() { sc-catchup data/candles --outages "$@" | jq -r '(.sc_outage?.began[14:19]) // .[1].minute[14:]' | xargs; }
+
+	sc-log create data/ticks
+	sc-log create data/candles
+	for step in 'trade 00:10' 'trade 01:10' 'outage 02:00 09:00' 'trade 09:10' 'outage 09:20 09:30' 'trade 09:40' 'trade 10:10'; do
+		$step | sc-log append -q --mirror data/ticks
+		bash -eo pipefail -c 'source candles.sh; candles --outages' >/dev/null
+	done
+	[[ $(replay) == '00 01 02:00 09:20 09' ]]
+	[[ $(replay --since 2024-01-01T00:05:00Z) == '02:00 09:20 09' ]]
+}
+
 @test "flattening" {
 	generate >input
 	check_flatten
