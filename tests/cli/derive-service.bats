@@ -57,6 +57,25 @@ stays_down() { grep -Eq "^RestartPreventExitStatus=.*\b$ended\b" "$unit"; }
 	[[ ! -s job.err ]]
 }
 
+@test "a new job starts at the oldest row that is left; a later loss keeps the unit down, until it is accepted" {
+	sc-seal -q data/trades --force
+	trade 4 buy
+	sc-seal -q data/trades --force --keep-rows 1
+	start_unit
+	wait_for derived 400 --filter .cents
+	kill_group "$job"
+	for day in 5 6; do
+		trade $day buy
+		sc-seal -q data/trades --force --keep-rows 1
+	done
+	start_unit
+	await job
+	stays_down
+	echo "READ_OPTIONS='--from earliest'" >>"$settings"
+	start_unit
+	wait_for derived '400 600' --filter .cents
+}
+
 @test "a program may have several results and a comment" {
 	echo "FILTER='.price, .side # both'" >>"$settings"
 	start_unit
