@@ -140,4 +140,5 @@ recreate() { # LOG FIRST LAST
 		bash -eo pipefail <(example 'Derive a log from another one')
 	done
 	same <(seq 101 106) <(sc-log read B --payload | jq .price)
+	same <(sc-log read A --times | cut -d, -f2) <(sc-log read B --times --from 4 | cut -d, -f2)
 }
