@@ -140,6 +140,40 @@ follow() { start capture "${record[@]}"; }
 	[[ $(losses) == 4 ]]
 }
 
+# As Python's RotatingFileHandler does in a burst, with two backups.
+rotate_at_once() {
+	[[ ! -e app.log.1 ]] || mv app.log.1 app.log.2
+	mv app.log app.log.1
+	write app.log "$1"
+}
+
+@test "a file that is two rotations old is finished, however recent it is" {
+	write app.log a
+	rotate_at_once b
+	rotate_at_once c
+	sed 's/^SETTLE_S = [0-9]*/SETTLE_S = 3600/' "$SC_ROOT/examples/follow-file" >patient
+	start script python3 patient app.log
+	wait_for has script.out '"b"'
+	[[ $(jq -r '."$text"' script.out | xargs) == 'a b' ]]
+}
+
+@test "files that come and go while the script is held up leave an outage" {
+	local script line
+
+	write app.log a
+	follow
+	await_lines a
+	script=$(pgrep -P "$pid" -f follow-file)
+	kill -STOP "$script"
+	write app.log b
+	for line in lost c d e; do
+		rotate_at_once $line
+	done
+	kill -CONT "$script"
+	await_lines a b c d e
+	[[ $(losses) == 3 ]]
+}
+
 @test "a truncation without a copy leaves an outage, and lines that recur are stored" {
 	write app.log started 'done'
 	follow
