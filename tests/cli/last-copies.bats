@@ -118,9 +118,9 @@ trim_after_a_backup_restore() { # COMMAND...
 	run -0 --separate-stderr sc-catchup A/t --payload
 	equal "$output" "$(seq 10)"
 	sc-log verify A/t
-	run -0 sc-log restore copy/t --archive A --copy
+	run -0 sc-log restore fresh/t --archive A --copy
 	[[ $output == *'stay in the archive only; sc-catchup'* ]]
-	sc-catchup copy/t --payload | cmp - <(seq 10)
+	sc-catchup fresh/t --payload | cmp - <(seq 10)
 	run -0 --separate-stderr sc-catchup t --payload
 	equal "$output" "$(seq 10)"
 }
