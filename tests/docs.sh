@@ -243,7 +243,7 @@ done
 while read -r name; do
 	case $name in
 	*'()') grep -rqE --include='*.c' "^[a-z].*[ *]${name%()}\(" lib ;;
-	tests/*': '*) grep -qF -e "TEST(${name#*: })" -e "@test \"${name#*: }\"" "${name%%: *}" ;;
+	tests/*': '*) grep -qF -e "TEST(${name#*: })" -e "TEST(${name#*: }," -e "@test \"${name#*: }\"" "${name%%: *}" ;;
 	*) [[ -f lib/$name || -f $name ]] ;;
 	esac || fail "lib/durability.md names $name, which does not exist"
 done < <(grep -oE '`([a-z0-9_]+\(\)|tests/[^`]+|[a-z_/]+\.[ch])`' lib/durability.md | tr -d '`' | sort -u)

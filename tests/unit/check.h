@@ -3,7 +3,8 @@
  *
  * A failed check prints file, line and what was compared, and ends that test; the others go on. The
  * last line is "N passed, N failed". A name as argument runs only the tests that contain it.
- * SC_TEST_OMIT names the tests to omit, one per line; tests/run.sh sets it from tests/tiers.txt.
+ * TAGGED_TEST(name, "long, asan:release") gives a test other tiers than its file. tests/run.sh selects
+ * tests by such tags, with SC_TEST_ONLY and SC_TEST_OMIT.
  */
 #ifndef SC_TESTS_CHECK_H
 #define SC_TESTS_CHECK_H
@@ -31,17 +32,19 @@
 
 struct sc_test {
 	const char *name;
+	const char *tags;
 	void (*run)(void);
 	struct sc_test *next;
 };
 static struct sc_test *sc_tests, **sc_tests_end = &sc_tests;
 static jmp_buf sc_test_out;
 
-#define TEST(NAME) \
+#define TEST(NAME) TAGGED_TEST(NAME, "")
+#define TAGGED_TEST(NAME, TAGS) \
 	static void NAME(void); \
 	__attribute__((constructor)) static void sc_add_##NAME(void) \
 	{ \
-		static struct sc_test t = { #NAME, NAME, NULL }; \
+		static struct sc_test t = { #NAME, TAGS, NAME, NULL }; \
 		*sc_tests_end = &t; \
 		sc_tests_end = &t.next; \
 	} \
@@ -81,18 +84,29 @@ static jmp_buf sc_test_out;
 		} \
 	} while (0)
 
-static bool sc_test_is_omitted(const char *name)
+/* Whether two lists of tags, which commas and spaces separate, have one in common. */
+static bool sc_test_shares_tag(const char *tags, const char *others)
 {
-	const char *line = getenv("SC_TEST_OMIT");
+	size_t len, other_len;
 
-	while (line && *line) {
-		size_t len = strcspn(line, "\n");
-
-		if (len == strlen(name) && !memcmp(line, name, len))
-			return true;
-		line += len + (line[len] == '\n');
+	for (; *tags; tags += len + strspn(tags + len, ", ")) {
+		len = strcspn(tags, ", ");
+		for (const char *other = others; *other; other += other_len + strspn(other + other_len, ", ")) {
+			other_len = strcspn(other, ", ");
+			if (other_len == len && !memcmp(other, tags, len))
+				return true;
+		}
 	}
 	return false;
+}
+
+static bool sc_test_is_omitted(const struct sc_test *test)
+{
+	const char *only = getenv("SC_TEST_ONLY"), *omit = getenv("SC_TEST_OMIT");
+
+	if (only && *only && !sc_test_shares_tag(test->tags, only))
+		return true;
+	return omit && sc_test_shares_tag(test->tags, omit);
 }
 
 int main(int argc, char **argv)
@@ -105,7 +119,7 @@ int main(int argc, char **argv)
 	 * there, and copied by each fork; fresh from the kernel they cost nothing. */
 	mallopt(M_MMAP_THRESHOLD, 1 << 20);
 	for (t = sc_tests; t; t = t->next) {
-		if (sc_test_is_omitted(t->name))
+		if (sc_test_is_omitted(t))
 			continue;
 		if (argc > 1 && !strstr(t->name, argv[1]))
 			continue;
