@@ -74,8 +74,8 @@ if step build; then
 	for unit in "${units[@]}"; do
 		step "$unit"
 	done
-	step run_bats tests/cli/s3-*.bats tests/cli/*jq*.bats tests/cli/where-{agree,quoted}.bats
-	step run_bats tests/cli/sc-{capture,serve,sub,pub,broker}.bats
+	step run_bats tests/cli/*/s3-*.bats tests/cli/*/*jq*.bats tests/cli/*/where-{agree,quoted}.bats
+	step run_bats tests/cli/*/sc-{capture,serve,sub,pub,broker}.bats
 	step run_bats --filter 'SeaweedFS|signed|boto3 reads|credentials|TLS|lost|swept|web server' tests/interop/s3.bats
 
 	export LD_LIBRARY_PATH=$SC_INTEROP/libcurl-8.14.1/lib

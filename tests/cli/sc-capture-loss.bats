@@ -9,7 +9,7 @@ teardown() { sc_teardown; }
 
 # feed SCRIPT ARGUMENT...: sets url.
 feed() {
-	start feed "$SC_TESTS/cli/$1" "${@:2}"
+	start feed "$@"
 	wait_for lines feed.out 1
 	url=ws://127.0.0.1:$(head -n 1 feed.out)/
 }
@@ -26,7 +26,7 @@ reported_lost() {
 }
 
 @test "--for prints the read-ahead and the messages that precede the feed's close frame" {
-	feed burstfeed.py 1500 '{"n":1501}'
+	feed "$SC_TESTS/cli/burstfeed.py" 1500 '{"n":1501}'
 	capture_blocked --for 3
 	wait_for has feed.out closed
 	jq .n <&"$reader" >got
@@ -36,7 +36,7 @@ reported_lost() {
 }
 
 @test "--for prints the messages that wait in the socket" {
-	feed burstfeed.py 1500
+	feed "$SC_TESTS/cli/burstfeed.py" 1500
 	capture_blocked --for 3 --read-ahead 0
 	wait_for has feed.out closed
 	jq .n <&"$reader" >got
@@ -44,7 +44,7 @@ reported_lost() {
 }
 
 @test "after a signal, every message is a whole line or is reported as lost" {
-	feed burstfeed.py 1500
+	feed "$SC_TESTS/cli/burstfeed.py" 1500
 	capture_blocked -q --json
 	wait_for has feed.out read
 	stop capture TERM
@@ -54,7 +54,7 @@ reported_lost() {
 }
 
 @test "the backlog of a reader that leaves is reported" {
-	feed burstfeed.py 1500
+	feed "$SC_TESTS/cli/burstfeed.py" 1500
 	capture_blocked -q --json
 	wait_for has feed.out read
 	exec {reader}<&-
@@ -63,13 +63,13 @@ reported_lost() {
 }
 
 @test "a write error counts the lost lines" {
-	feed peer.py text 1
+	feed "$SC_TESTS/cli/peer.py" text 1
 	run -74 sh -c 'sc-capture "$@" >/dev/full 2>capture.err' sh "$url" --json
 	[[ $(reported_lost) -eq 1 ]]
 }
 
 @test "with -q, a skipped message is reported at once and counted after a signal" {
-	feed peer.py text pong text pong text 1
+	feed "$SC_TESTS/cli/peer.py" text pong text pong text 1
 	start capture sc-capture -q "$url" --map .
 	wait_for lines capture.out 1
 	[[ $(grep -c 'a message was skipped' capture.err) -eq 1 ]]
@@ -78,13 +78,13 @@ reported_lost() {
 }
 
 @test "skipped messages give status 1 when the reader leaves" {
-	feed peer.py text pong text 1
+	feed "$SC_TESTS/cli/peer.py" text pong text 1
 	run -1 bash -o pipefail -c 'sc-capture "$@" | head -n 1' bash "$url" --map .
 	[[ $output == *'1 of 2 were skipped'* ]]
 }
 
 @test "an oversized message gives status 1 after a reconnect" {
-	feed peer.py text 123456 cut next text 1
+	feed "$SC_TESTS/cli/peer.py" text 123456 cut next text 1
 	run -1 sc-capture -q "$url" --max-message 5 --count 1 --retry-wait 20ms
 	[[ $output == *'1 of 2 were skipped'*--max-message* ]]
 }
@@ -96,14 +96,14 @@ reported_lost() {
 
 @test "--until-idle expires after a message that fills the output buffer" {
 	printf '"%02000000d"\n' 0 >big
-	feed peer.py file big
+	feed "$SC_TESTS/cli/peer.py" file big
 	start capture sc-capture "$url" --until-idle 500ms
 	await capture
 	[[ $ended -eq 0 ]]
 }
 
 @test "--stamp never duplicates a key" {
-	feed peer.py text '{"t":5}' text '{"\u0074":6}' text '{"a":{"t":7}}' text 8
+	feed "$SC_TESTS/cli/peer.py" text '{"t":5}' text '{"\u0074":6}' text '{"a":{"t":7}}' text 8
 	sc-capture "$url" --count 3 --stamp t >out 2>err
 	jq -es 'all(.t > 1e15) and map(.message.t) == [5,6,null] and .[2].a.t == 7' out
 	[[ $(grep -c "already has the key 't'" err) -eq 1 ]]

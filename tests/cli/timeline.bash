@@ -2,7 +2,7 @@
 # A log with a known history, for the tests of the status page's timeline.
 # shellcheck disable=SC2154 # clock.bash sets with_clock
 
-load ../interop/clock
+load "$SC_TESTS/interop/clock"
 
 # The time since boot advances too, and first, or a capture would see a correction of the wall clock.
 skip_hours() {

@@ -1,6 +1,6 @@
 # tests/lib/common.bash: what every bats file loads.
 #
-#     load ../lib/common
+#     load ../../lib/common
 #     setup() { sc_setup; }
 #     teardown() { sc_teardown; }
 #
@@ -10,7 +10,7 @@
 
 bats_require_minimum_version 1.5.0
 
-SC_ROOT=${SC_ROOT:-$(cd "$BATS_TEST_DIRNAME/../.." && pwd)}
+SC_ROOT=${SC_ROOT:-$(cd "${BASH_SOURCE[0]%/*}/../.." && pwd)}
 SC_BUILD=$(realpath -m "${SC_BUILD:-$SC_ROOT/build}")
 SC_TESTS=$SC_ROOT/tests
 SC_DATA=$SC_TESTS/data

@@ -26,7 +26,8 @@ STORAGE_TESTS = """
 MODULE_TESTS = {
     "log": STORAGE_TESTS,
     "archive": STORAGE_TESTS,
-    "pipe": "unit/pipe/ cli/consumer- cli/local-cursor cli/sc-sub-cursor cli/sc-pub fault/consumer_".split(),
+    "pipe": """unit/pipe/ cli/consumer- cli/local-cursor cli/sc-sub-cursor
+        cli/sc-pub fault/consumer_""".split(),
     "net": "unit/net/http/ cli/token-prefix cli/server-access cli/server-reload".split(),
 }
 # What "unsynced" and "unchecked" switch off.
