@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # Each row of the rule for Origin and Host (sc-serve(1), BROWSERS), against all three servers, and the values that --origin accepts.
 # shellcheck disable=SC2154 # common.bash sets port and ended
+# bats file_tags=asan:long
 
 load ../lib/common
 load ../lib/network

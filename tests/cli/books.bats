@@ -147,6 +147,7 @@ long_log() {
 	[[ $(bids binance log A -n 2) == '7x3 5x1' ]]
 }
 
+# bats test_tags=release
 @test "a later snapshot corrects the levels that it covers, unless an update has named them since the previous one" {
 	{
 		depth 1 1 '["6","9"]'
@@ -202,6 +203,7 @@ long_log() {
 	[[ $output == *'no valid size for the best bid'* ]]
 }
 
+# bats test_tags=release
 @test "a snapshot is fetched when the price nears the end of the known levels, and when it passes them" {
 	levels() { seq -s , -f "[\"%g\",\"$1\"]" "$2" -1 "$3"; }
 	response() { printf 'HTTP/1.0 200 OK\r\n\r\n{"lastUpdateId":%s,"bids":[%s],"asks":[]}' "$1" "$(levels 1 "$2" $(($2 - 3)))"; }
@@ -232,6 +234,7 @@ long_log() {
 	wait_for grep -q '^request CONNECT 127.0.0.1:' feed.out
 }
 
+# bats test_tags=release
 @test "heartbeats keep the connection of a quiet book with --no-idle-rows, and are not stored" {
 	for venue in kraken:channel coinbase:type; do
 		heartbeats=()
@@ -256,6 +259,7 @@ long_log() {
 	done
 }
 
+# bats test_tags=release
 @test "snapshots are refreshed, obey Retry-After, and continue after a refused symbol" {
 	response() { printf 'HTTP/1.1 %s X\r\nRetry-After: %s\r\nContent-Length: 18\r\n\r\n{"lastUpdateId":9}' "$@"; }
 	update() { depth "$2" "$2" '' | sed "s/\"s\":\"A/\"e\":\"depthUpdate\",\"s\":\"$1/" | sc-log append -q log; }
@@ -322,6 +326,7 @@ long_log() {
 	prints all sc-log read -q log-books
 }
 
+# bats test_tags=release
 @test "checkpoints serve an archive and a restored log, and outlive the snapshot" {
 	sc-log create data/log --journal-size 64K
 	long_log kraken data/log
@@ -343,6 +348,7 @@ long_log() {
 	[[ $(book-top kraken recent AAA | jq -c .bids) == "$(jq -c .bids want)" ]]
 }
 
+# bats test_tags=release
 @test "a checkpoint keeps a waiting snapshot and the levels beyond the last one, and large books are stored less often" {
 	{
 		depth 1 1 '["5","2"],["6","0"]'
@@ -359,6 +365,7 @@ long_log() {
 	[[ $(bids binance log A -n 3) == '9x1 5x2 4x1' ]]
 }
 
+# bats test_tags=release
 @test "a checkpoint from before snapshots corrected books is used only in place of missing rows, as are those that continue it" {
 	busy() {
 		for n in $(seq "$@"); do depth "$n" "$n" '["9","1"]'; done
@@ -390,6 +397,7 @@ long_log() {
 	[[ $(bids binance recent A -n 2) == '9x1 8x2' ]]
 }
 
+# bats test_tags=release
 @test "after retention, a replay starts at the first checkpoint, and expired checkpoints stop no later ones" {
 	long_log okx log
 	book-checkpoint okx log
@@ -408,6 +416,7 @@ long_log() {
 	[[ $(sc-log info --json log-books | jq .rows) -ge 4 ]]
 }
 
+# bats test_tags=release
 @test "messages that exceed the memory of one query are read in several" {
 	for n in {1..50}; do okx -1 "$n" "[\"$n\",\"1\",\"$(printf %0200000d 0)\"]" ''; done | sc-log append -q --create log
 	export SC_SQL_OPTIONS='--memory 32M'
@@ -452,6 +461,7 @@ long_log() {
 	done
 }
 
+# bats test_tags=release
 @test "lost rows end a book, but not the checkpoints after them" {
 	for _ in 1 2; do
 		generate okx 20 | sc-log append -q --create log
@@ -466,6 +476,7 @@ long_log() {
 	[[ $(sc-log info --json log-books | jq .rows) == 4 ]]
 }
 
+# bats test_tags=release
 @test "checkpoints of another log or other SQL are not used" {
 	long_log okx log
 	book-checkpoint okx log

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # A capture of server-sent events stores each event once, and counts a period as missed unless the feed replays it.
 # shellcheck disable=SC2154,SC2016 # bats sets the variables; rows contain $
+# bats file_tags=asan:long
 
 load ../lib/common
 load capture

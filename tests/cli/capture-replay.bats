@@ -47,6 +47,7 @@ check_later() {
 	"${with_clock[@]}" sc-log check t "$@"
 }
 
+# bats test_tags=quick, asan:long
 @test "an integer cursor confirms a replay if it rises by one, and counts messages" {
 	gives recorded '1 2' '3 4' --resume numbers
 	gives recorded '"hello" 1 2' '"hello" 3' --resume numbers
@@ -105,6 +106,7 @@ check_later() {
 	periods missed unconfirmed recorded
 }
 
+# bats test_tags=quick, asan:long
 @test "a command's outage is missed without evidence, and {cursor} in it gives a warning" {
 	record_command 'echo 1' --resume .
 	run -0 record_command 'echo 50 # {cursor}' --resume .

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # What sc-capture --log keeps beside the rows: its cursor and numbers, its outages, and what it set aside.
 # shellcheck disable=SC2154 # bats sets stderr, and the library url and ended
+# bats file_tags=quick
 
 load ../lib/common
 load capture
@@ -84,6 +85,7 @@ expire() {
 	has b/t/outages.jsonl '5 follows 1'
 }
 
+# bats test_tags=long
 @test "replicas get more gaps than fit in a commit as merged ones" {
 	replication_setup
 	run -1 sc-capture -q --log a/t --store "$store" --sequence . --map 'select(. == 1 or . == 60001)' \
@@ -199,6 +201,7 @@ expire() {
 	done
 }
 
+# bats test_tags=long
 @test "a flood of gaps is merged within the bound, and hides none" {
 	seq 1 2 80000 >messages
 	feed file messages
@@ -337,6 +340,7 @@ expire() {
 	stored t <(echo 1)
 }
 
+# bats test_tags=long
 @test "a very large text message is recovered as text" {
 	jq -nc '{s: ("x" * 17000000)}' >large
 	feed file large

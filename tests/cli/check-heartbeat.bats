@@ -1,5 +1,6 @@
 # examples/check-heartbeat: which URL it requests at each status of the check, and that the URLs stay secret.
 # shellcheck disable=SC2154 # start_monitor sets monitor
+# bats file_tags=quick
 
 load ../lib/common
 load ../lib/guide

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # A row with one intact copy is read and repaired. One without is reported with its offsets.
 # shellcheck disable=SC2154 # bats, common.bash and damage.bash set the variables
+# bats file_tags=quick
 
 load ../lib/common
 load ../interop/s3mock

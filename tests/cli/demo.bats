@@ -1,4 +1,5 @@
 # What the demo prints is what it runs: its commands work in a new shell, also from a path that needs quotes.
+# bats file_tags=asan:never
 
 load ../lib/common
 

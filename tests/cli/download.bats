@@ -1,5 +1,6 @@
 # `make duckdb` and `make slatedb` against a mirror on loopback, with the pinned hashes replaced by those of its files.
 # shellcheck disable=SC2154 # bats sets stderr
+# bats file_tags=quick, asan:never
 
 load ../lib/common
 
@@ -52,6 +53,7 @@ download() {
 	done
 }
 
+# bats test_tags=long
 @test "without a configured registry, its client names the default" {
 	! grep -qsE '^(registry|index.url)' /etc/npmrc /etc/pip.conf /etc/xdg/pip/pip.conf || skip 'this system configures one'
 	ln -s /bin/false tools/pip3

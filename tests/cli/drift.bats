@@ -18,6 +18,7 @@ teardown() { sc_teardown; }
 	"$SC_TESTS/drift/run" 4-6 --writer capture
 }
 
+# bats test_tags=release
 @test "more drifting feeds through both writers" {
 	"$SC_TESTS/drift/run" 7-26 --writer append
 	"$SC_TESTS/drift/run" 27-46 --writer capture

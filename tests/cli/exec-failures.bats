@@ -172,6 +172,7 @@ survives() {
 	survives sc-sub "$url/t"
 }
 
+# bats test_tags=release
 @test "sc-log read, killed 50 times, finishes or sets aside every row of a script that fails at random" {
 	survives sc-log read t --follow
 }

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # A last copy expires only under the newest limits and a steady clock, but also on a full disk.
 # shellcheck disable=SC2154 # bats, common.bash and damage.bash set the variables
+# bats file_tags=quick
 
 load ../lib/common
 load ../interop/clock

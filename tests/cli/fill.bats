@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # The interface of sc-catchup --fill, on a feed that sends {"n":N} at second N. tests/books/fill.py tests the matching.
 # shellcheck disable=SC2154 # bats sets stderr and stderr_lines
+# bats file_tags=quick
 
 load ../lib/common
 load ../interop/s3mock
@@ -80,6 +81,7 @@ remains() {
 
 checksums() { find "$@" -type f ! -name '*lock*' -exec cksum {} + | sort; }
 
+# bats test_tags=asan:long
 @test "either side is a log or an archive of the same name, and neither changes" {
 	mkdir -p here there shelf s3/bucket
 	s3_mock
@@ -149,6 +151,7 @@ checksums() { find "$@" -type f ! -name '*lock*' -exec cksum {} + | sort; }
 	has skipped '{"n":201}'
 }
 
+# bats test_tags=asan:long
 @test "recordings with their own heartbeats are declined, until --fill-key ignores those" {
 	map=$HEARTBEATS record c 1-600
 	gives '1-200 221-400 411-600' a --fill c
@@ -158,6 +161,7 @@ checksums() { find "$@" -type f ! -name '*lock*' -exec cksum {} + | sort; }
 	completes 1-600 a --fill c --fill-key 'select(.beat | not)'
 }
 
+# bats test_tags=asan:long
 @test "heartbeats that only the first log has leave its outage missed, until --fill-key ignores them" {
 	map=$HEARTBEATS record c 1-200 221-600
 	remains 'missed 200-221' c --fill b
@@ -165,6 +169,7 @@ checksums() { find "$@" -type f ! -name '*lock*' -exec cksum {} + | sort; }
 	completes 1-600 c --fill b --fill-key .n --where .n
 }
 
+# bats test_tags=asan:long
 @test "--fill-key pairs messages whose bytes differ, and inserted rows keep theirs" {
 	map='.via = "tokyo"' record c 1-600
 	gives '1-200 221-400 411-600' a --fill c
@@ -455,6 +460,7 @@ marks() {
 	prints marks echo "$1"
 }
 
+# bats test_tags=asan:long
 @test "--outages prints what remains before the row after it, in each range that it overlaps" {
 	ahead=7 record c 1-205 210-403 420-600
 	marks '' a --fill b
@@ -470,6 +476,7 @@ marks() {
 		sc-catchup a --fill c --outages --exec-rows 150 --exec '{ cat; echo "$SC_OUTAGE"; } | jq -c ".sc_outage? // ."'
 }
 
+# bats test_tags=asan:long
 @test "--outages prints declined, unconfirmed and open periods, whatever the time of the run" {
 	map=$HEARTBEATS record beating 1-600
 	marks 'missed 200-221 221 missed 400-411 411' a --fill beating --until "$(at 500)"

@@ -122,6 +122,7 @@ nightly() { monitor='' cron_jobs '20 0 * * *' TZ=JST-9; }
 	done
 }
 
+# bats test_tags=release
 @test "the job resumes after each of its programs is killed at its writes and syncs" {
 	local program call n partial=0
 

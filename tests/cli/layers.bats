@@ -1,4 +1,5 @@
 # tests/layers.py finds each kind of structural fault, in a small tree built for the purpose.
+# bats file_tags=quick, asan:never
 
 load ../lib/common
 

@@ -34,6 +34,7 @@ measure() {
 	cost sc-catchup "$1" --since 58min
 }
 
+# bats test_tags=release, asan:never
 @test "routine work costs the same at 4,200 and 16,000 segments" {
 	strace -o /dev/null /usr/bin/time true || skip 'needs strace and GNU time'
 	aged a 4200

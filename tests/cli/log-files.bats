@@ -92,8 +92,10 @@ harm_each() {
 
 @test "a changed byte is reported with a way out, and stops no capture" { harm_each invert; }
 
+# bats test_tags=release
 @test "so is an empty file, unless a power cut could have left it" { harm_each empty; }
 
+# bats test_tags=release
 @test "a removed file gives no false alarm" { harm_each rm; }
 
 @test "the removal of a record that guards rows is noticed" {

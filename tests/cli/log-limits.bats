@@ -58,6 +58,7 @@ is_silent() {
 	is_silent small/t
 }
 
+# bats test_tags=release, asan:never
 @test "restores of an archive" {
 	mkdir small
 	mount -t tmpfs none small 2>/dev/null || skip 'cannot mount'

@@ -1,5 +1,6 @@
 # On an x86-64 processor without AVX2, as qemu's default model is, each program works or says why not.
 # shellcheck disable=SC2154 # bats and common.bash set the variables
+# bats file_tags=release, asan:never
 
 load ../lib/common
 

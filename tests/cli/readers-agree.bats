@@ -169,6 +169,7 @@ readers_agree() {
 	readers_agree
 }
 
+# bats test_tags=release
 @test "a mirror's gap before the boundary" {
 	build mirror
 	expire 3
@@ -181,6 +182,7 @@ readers_agree() {
 	readers_agree
 }
 
+# bats test_tags=release
 @test "a mirror's gap at the boundary and at the archive's end" {
 	archived=2
 	build mirror
@@ -188,30 +190,35 @@ readers_agree() {
 	readers_agree
 }
 
+# bats test_tags=release
 @test "a mirror's gap after the boundary" {
 	build mirror
 	expire 1
 	readers_agree
 }
 
+# bats test_tags=release
 @test "a mirror's gap before its first row" {
 	build leading
 	expire 2
 	readers_agree
 }
 
+# bats test_tags=release
 @test "a restore's gap before the boundary" {
 	build restore
 	expire 3
 	readers_agree
 }
 
+# bats test_tags=release
 @test "a restore's gap at the boundary" {
 	build restore
 	expire 2
 	readers_agree
 }
 
+# bats test_tags=release
 @test "a restore's gap at the boundary and at the archive's end" {
 	archived=2
 	build restore
@@ -219,6 +226,7 @@ readers_agree() {
 	readers_agree
 }
 
+# bats test_tags=release
 @test "a restore's gap after the boundary" {
 	build restore
 	expire 1
@@ -231,6 +239,7 @@ readers_agree() {
 	readers_agree
 }
 
+# bats test_tags=release
 @test "a trim into a gap at the archive's end" {
 	archived=2
 	build mirror
@@ -238,6 +247,7 @@ readers_agree() {
 	readers_agree
 }
 
+# bats test_tags=release
 @test "a trim to the end of a gap at the archive's end" {
 	archived=2
 	build mirror
@@ -245,6 +255,7 @@ readers_agree() {
 	readers_agree
 }
 
+# bats test_tags=release
 @test "a trim into a restore's gap at the archive's end" {
 	archived=2
 	build restore
@@ -252,6 +263,7 @@ readers_agree() {
 	readers_agree
 }
 
+# bats test_tags=release
 @test "a trim into a gap between pieces" {
 	build mirror --ship
 	trim 50
@@ -259,6 +271,7 @@ readers_agree() {
 	readers_agree
 }
 
+# bats test_tags=release
 @test "a trim of unarchived rows before a gap" {
 	archived=1
 	build mirror
@@ -267,6 +280,7 @@ readers_agree() {
 	readers_agree
 }
 
+# bats test_tags=release
 @test "a trim of unarchived rows after a gap" {
 	archived=2
 	build mirror
@@ -278,6 +292,7 @@ readers_agree() {
 # displace: a restore elsewhere takes the archive over, and skips the offsets of the log's unarchived rows.
 displace() { sc-log restore -q other/t --archive archive >/dev/null 2>&1; }
 
+# bats test_tags=release
 @test "a trim of unarchived rows at offsets that a restore elsewhere skips" {
 	local archived_us selection
 
@@ -295,6 +310,7 @@ displace() { sc-log restore -q other/t --archive archive >/dev/null 2>&1; }
 	done
 }
 
+# bats test_tags=release
 @test "a local segment deleted at offsets that a restore elsewhere skips" {
 	archived=2
 	build none
@@ -338,6 +354,7 @@ displace() { sc-log restore -q other/t --archive archive >/dev/null 2>&1; }
 	same got <(between 7 1e18)
 }
 
+# bats test_tags=release
 @test "a replay ends if the log has no row after a restore's gap, and was trimmed into it" {
 	batch 1
 	rm -r t
@@ -356,6 +373,7 @@ displace() { sc-log restore -q other/t --archive archive >/dev/null 2>&1; }
 	readers_agree
 }
 
+# bats test_tags=release
 @test "an archived segment deleted before the boundary" {
 	build none
 	expire 3
@@ -372,6 +390,7 @@ displace() { sc-log restore -q other/t --archive archive >/dev/null 2>&1; }
 	readers_agree
 }
 
+# bats test_tags=release
 @test "an archived segment deleted at the boundary, before a gap" {
 	build mirror
 	expire 2
@@ -380,6 +399,7 @@ displace() { sc-log restore -q other/t --archive archive >/dev/null 2>&1; }
 	readers_agree
 }
 
+# bats test_tags=release
 @test "an archived segment deleted after the boundary and a gap" {
 	build mirror
 	expire 2
@@ -387,6 +407,7 @@ displace() { sc-log restore -q other/t --archive archive >/dev/null 2>&1; }
 	readers_agree
 }
 
+# bats test_tags=release
 @test "a local segment deleted at the boundary" {
 	build none
 	expire 1
@@ -395,6 +416,7 @@ displace() { sc-log restore -q other/t --archive archive >/dev/null 2>&1; }
 	readers_agree
 }
 
+# bats test_tags=release
 @test "a local segment deleted after the boundary" {
 	build mirror
 	expire 1
@@ -403,6 +425,7 @@ displace() { sc-log restore -q other/t --archive archive >/dev/null 2>&1; }
 	readers_agree
 }
 
+# bats test_tags=release
 @test "a local segment deleted before a reindex" {
 	build none
 	delete t/sealed 1
@@ -411,6 +434,7 @@ displace() { sc-log restore -q other/t --archive archive >/dev/null 2>&1; }
 	readers_agree
 }
 
+# bats test_tags=release
 @test "a local segment without a copy deleted after a gap" {
 	archived=2
 	build mirror
@@ -421,6 +445,7 @@ displace() { sc-log restore -q other/t --archive archive >/dev/null 2>&1; }
 	readers_agree
 }
 
+# bats test_tags=release
 @test "every local segment deleted before a reindex" {
 	build none
 	expire 2
@@ -439,6 +464,7 @@ displace() { sc-log restore -q other/t --archive archive >/dev/null 2>&1; }
 	readers_agree
 }
 
+# bats test_tags=release
 @test "a piece deleted before the boundary" {
 	build none --ship
 	trim 10
@@ -456,6 +482,7 @@ displace() { sc-log restore -q other/t --archive archive >/dev/null 2>&1; }
 	readers_agree
 }
 
+# bats test_tags=release
 @test "a piece deleted at the boundary and at the archive's end" {
 	build none --ship
 	trim 13
@@ -464,6 +491,7 @@ displace() { sc-log restore -q other/t --archive archive >/dev/null 2>&1; }
 	readers_agree
 }
 
+# bats test_tags=release
 @test "a piece deleted after the boundary" {
 	build none --ship
 	trim 4
@@ -472,6 +500,7 @@ displace() { sc-log restore -q other/t --archive archive >/dev/null 2>&1; }
 	readers_agree
 }
 
+# bats test_tags=release
 @test "a cursor before a restore's gap gets a warning and the rows, whatever --max-replay makes of its offsets" {
 	build restore
 	expire 2
@@ -519,6 +548,7 @@ displace() { sc-log restore -q other/t --archive archive >/dev/null 2>&1; }
 	done
 }
 
+# bats test_tags=release
 @test "replays of many logs leave a bounded number of descriptors open" {
 	for name in {1..40}; do
 		echo 1 | sc-log append -q --create "logs/$name"

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # No client's descriptors or memory grow with its connections, and a capture that has no descriptors left exits.
 # shellcheck disable=SC2154 # common.bash sets port, pid and ended
+# bats file_tags=quick, asan:never
 
 load ../lib/common
 load capture
@@ -25,11 +26,13 @@ serve_log() {
 	stays_level sc-sub --retry -1 ws://127.0.0.1:PORT/t
 }
 
+# bats test_tags=release
 @test "sc-pub holds no more after 5,000 connections" {
 	serve_log
 	stays_level sc-pub --retry -1 ws://127.0.0.1:PORT/t
 }
 
+# bats test_tags=release
 @test "sc-node holds no more after 5,000 connections" {
 	ready broker sc-broker --listen 127.0.0.1:0 --no-state
 	stays_level sc-node sub c --retry --url ws://127.0.0.1:PORT

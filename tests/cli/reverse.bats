@@ -24,11 +24,13 @@ stops_at_middle() {
 	python3 -B "$SC_TESTS/cli/reversed.py" "$archive" $(seq "${SC_REVERSE_SEEDS:-2}")
 }
 
+# bats test_tags=release
 @test "so does a history in S3" {
 	use_s3
 	python3 -B "$SC_TESTS/cli/reversed.py" "$archive" 3
 }
 
+# bats test_tags=asan:long
 @test "damaged and missing segments end the replay after all newer rows, unless the archive has them" {
 	three
 	for harm in flip rm; do

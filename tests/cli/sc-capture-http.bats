@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # sc-capture reads JSON Lines over HTTP, and opens feeds with POST. peer.py sends scripted responses.
 # shellcheck disable=SC2154,SC2016 # bats sets stderr; rows contain $
+# bats file_tags=asan:long
 
 load ../lib/common
 load capture

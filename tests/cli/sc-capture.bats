@@ -1,5 +1,6 @@
 # sc-capture: options and their words, what is said to the feed, what lines its messages become (--map, --raw, --stamp,
 # --binary), when it stops and with which status. The feed is peer.py; feeds that misbehave are in tests/interop/capture.bats.
+# bats file_tags=quick, asan:long
 
 load ../lib/common
 
@@ -152,6 +153,7 @@ F
 	[[ ${lines[2]} =~ ^\{\"at\":[0-9]+,\"message\":5\}$ ]]
 }
 
+# bats test_tags=long, asan:release
 @test "stops after a time, and after silence" {
 	feed text 1
 	run -0 sc-capture "$url" --for 3

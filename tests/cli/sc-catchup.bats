@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # sc-catchup: history from a log and from its archive, the same bytes from both; damage named; sc-seal's side of an archive.
+# bats file_tags=quick
 
 load ../lib/common
 

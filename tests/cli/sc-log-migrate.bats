@@ -209,6 +209,7 @@ where() { # COLUMN VALUE: the command, in cmd
 	running early
 }
 
+# bats test_tags=release
 @test "appenders at full speed, followers, a subscriber and a sealer through migrations that are killed" {
 	local i from last
 

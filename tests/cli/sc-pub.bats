@@ -1,6 +1,7 @@
 # sc-pub: options and their words, what comes in and what is printed, refused rows, refusals with their statuses, lost
 # connections with and without --producer, signals, and kill -9 in a pipeline that loses and repeats nothing. The server is
 # sc-serve on logs, or peer.py where it must misbehave.
+# bats file_tags=quick, asan:long
 
 load ../lib/common
 
@@ -290,6 +291,7 @@ usage() {
 
 holds() { [[ $(sc-log info --json "$1" | jq .rows) -ge $2 ]]; }
 
+# bats test_tags=long, asan:release
 @test "a pipeline of sc-sub and sc-pub --producer, killed again and again, loses and repeats nothing" {
 	sc-log create a
 	sc-log create b
@@ -313,6 +315,7 @@ holds() { [[ $(sc-log info --json "$1" | jq .rows) -ge $2 ]]; }
 	[[ $(sc-log info --json b | jq .rows) -eq 4000 ]]
 }
 
+# bats test_tags=long, asan:release
 @test "the server killed again and again under a producer" {
 	sc-log create b
 	serve server --publish b

@@ -19,6 +19,7 @@ hanging() { start "$1" env LD_PRELOAD="$SC_BUILD/fault/hang.so" SC_HANG="$2" sc-
 
 note() { echo "# $1: $(((${EPOCHREALTIME/./} - begun) / 1000)) ms" >&3; }
 
+# bats test_tags=release
 @test "200 logs are sealed and shipped while one archive hangs" {
 	all() { [[ $(compgen -G "$1" | wc -l) -eq $2 ]]; }
 	s3_mock

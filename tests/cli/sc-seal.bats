@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # sc-seal: made for cron. What it says, what it does, what a crash leaves; a log stays a log throughout.
+# bats file_tags=quick
 
 load ../lib/common
 setup() { sc_setup; }

@@ -1,5 +1,6 @@
 # sc-serve: options and their words, addresses, the ready notice, tokens, HTTP answers, server-sent events, streams of
 # standard input, limits, TLS, signals. What its subscribers get is in sc-sub.bats and tests/interop.
+# bats file_tags=quick
 
 load ../lib/common
 
@@ -122,6 +123,7 @@ P
 	[[ $output == '[10,10]' ]]
 }
 
+# bats test_tags=asan:long
 @test "HTTP: health, statistics, metrics, the page, and what is refused" {
 	serve server rows
 	get /healthz
@@ -320,6 +322,7 @@ P
 	run -0 bash -c 'sc-sub "$1/many" --offset earliest --until-end | { sc-log verify many >/dev/null; cat; } | cmp - <(sc-log read many)' bash "$url"
 }
 
+# bats test_tags=asan:long
 @test "TLS: a certificate that is checked, read again on SIGHUP, and of clients" {
 	command -v openssl >/dev/null || skip "no openssl"
 	self_signed one
@@ -435,6 +438,7 @@ archived() {
 	sc-seal old --force --target 8K --archive "$shelf" "${@:---keep-local=1ms}"
 }
 
+# bats test_tags=asan:long
 @test "--replay-archive: what the log gave up comes from the archive, then what it has, then what is new" {
 	archived
 	seq 2001 2010 | sed 's/.*/{"n":&,"k":"a"}/' | sc-log append old >>all
@@ -462,6 +466,7 @@ archived() {
 	[[ $(<server.err) == *'notice: listening'* && $(wc -l <server.err) -eq 1 ]]
 }
 
+# bats test_tags=asan:long
 @test "--replay-archive: server-sent events and filters too" {
 	archived
 	serve server --replay-archive --wire 2 old

@@ -17,6 +17,7 @@ teardown() { sc_teardown; }
 	"$SC_TESTS/queries/differ" 1 --queries 150
 }
 
+# bats test_tags=release
 @test "500 more random queries agree with plain DuckDB" {
 	"$SC_TESTS/queries/differ" 2 --queries 500
 }

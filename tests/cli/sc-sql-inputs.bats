@@ -85,6 +85,7 @@ piped() {
 	[[ $output == $'{"n":1000,"s":1498500,"l":1000}\n{"n":4000,"v":1000,"s":1498500}' ]]
 }
 
+# bats test_tags=release
 @test "hundreds of nested fields fit the default memory, from a file and from a table" {
 	jq -nc 'range(6000) | {p: {n: ., q: {"k\(. % 30)": ([{"f\(range(20))": ("x" * 90)}] | add)}}}' >wide
 	sc-sql wide --format parquet 'FROM log' >pq

@@ -62,6 +62,7 @@ remove_second_segment() {
 	echo $((10#$first))
 }
 
+# bats test_tags=release
 @test "random scripts give the results of the full views" {
 	s3_mock
 	"$SC_TESTS/queries/narrow" 1 --scripts "${SC_QUERY_SCRIPTS:-4}" --bucket s3://bucket

@@ -69,6 +69,7 @@ where() { fetches "$1" "FROM log WHERE $2 ORDER BY 1"; }
 	fetches 1 'FROM log LIMIT 50'
 }
 
+# bats test_tags=release
 @test "each statement is planned alone, also through joins, macros, views and transactions" {
 	fill
 	fetches 2 'SELECT a.n, b.n FROM log a, log b WHERE a.n = 1 AND b.n = 300'
@@ -82,6 +83,7 @@ where() { fetches "$1" "FROM log WHERE $2 ORDER BY 1"; }
 	fetches 3 'SELECT sum(x) FROM log' --cache-dir link/new
 }
 
+# bats test_tags=release
 @test "bounds are right for long strings, signed zeros and migrated columns" {
 	schema ',"k":{"type":"integer"},"o":{"type":"object","properties":{"a":{"type":"integer"}}}' |
 		sc-log -q create t --schema -
@@ -101,6 +103,7 @@ where() { fetches "$1" "FROM log WHERE $2 ORDER BY 1"; }
 	where 4 'late = 350'
 }
 
+# bats test_tags=release
 @test "a short range of a large file is read from its segments" {
 	local total query
 
@@ -169,6 +172,7 @@ where() { fetches "$1" "FROM log WHERE $2 ORDER BY 1"; }
 	run -79 sc-sql t --from 1 --to 50 'SELECT count(*) FROM log'
 }
 
+# bats test_tags=release
 @test "files that share a placeholder are told apart, also after one is downloaded" {
 	fill
 	for first in 301 401 501 601; do

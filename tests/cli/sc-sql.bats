@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # sc-sql without a table: operands, statements, output formats, errors and signals.
 # shellcheck disable=SC2154 # stderr and ended come from bats and common.bash
+# bats file_tags=quick, asan:long
 
 load ../lib/common
 
@@ -39,6 +40,7 @@ on_terminal() {
 	JSON
 }
 
+# bats test_tags=long, asan:release
 @test "every DuckDB type prints as strict JSON, the same alone and in a list" {
 	sc-sql t 'FROM test_all_types(); SELECT [COLUMNS(*)] FROM test_all_types()' | python3 -c '
 import json, sys
@@ -100,6 +102,7 @@ for plain, nested in zip(rows, rows[3:]):
 	[[ $output == *'make duckdb'* ]]
 }
 
+# bats test_tags=long, asan:release
 @test "a query file may be UTF-16 with CRLF, but not empty" {
 	printf -- '-- rows\r\nSELECT count(*) "é"\r\nFROM log;\r\n' | iconv -f UTF-8 -t UTF-16 >q.sql
 	[[ $(sc-sql t --file q.sql) == '{"é":3}' ]]
@@ -107,11 +110,13 @@ for plain, nested in zip(rows, rows[3:]):
 	run -64 sc-sql t </dev/null
 }
 
+# bats test_tags=long, asan:release
 @test "DESCRIBE, SUMMARIZE, PIVOT, PRAGMA and EXPLAIN print their results" {
 	run -0 sc-sql t --format table 'DESCRIBE log; SUMMARIZE log; PIVOT log ON msg; PRAGMA version; EXPLAIN FROM log'
 	[[ $output == *streamcast_ts*approx_unique*'{"n":3}'*library_version*$'╮\n│'* ]]
 }
 
+# bats test_tags=long, asan:release
 @test "streaming ends at a closed pipe, a full disk or a late error" {
 	local format endless='FROM range(1000000000000)'
 
@@ -124,6 +129,7 @@ for plain, nested in zip(rows, rows[3:]):
 	done
 }
 
+# bats test_tags=long, asan:release
 @test "long work shows progress, and Ctrl-C cancels it and cleans up" {
 	hold query
 	start query env --default-signal=INT TERM=xterm script -qefc \
@@ -134,6 +140,7 @@ for plain, nested in zip(rows, rows[3:]):
 	[[ $ended -eq 130 && -z $(find . -name '.sc-spill*') ]]
 }
 
+# bats test_tags=long, asan:release
 @test "a sort larger than the memory limit spills" {
 	printf 'FROM range(500000) UNION ALL %.0s' {1..5} >q.sql
 	echo 'FROM range(500000) ORDER BY 1' >>q.sql

@@ -1,5 +1,6 @@
 # sc-streams: options and their words, the ready notice, verbs, tokens, logs, TLS, limits, signals, a full disk. What its protocol does is
 # in tests/streams and tests/interop.
+# bats file_tags=quick
 
 load ../lib/common
 

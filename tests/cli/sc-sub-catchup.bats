@@ -179,6 +179,7 @@ whole() { sc-sub "$url/t" --catch-up --archive "$shelf" --until-end --quiet "$@"
 	same got <(seq 1 400000 | sed 's/.*/[&,{"n":&,"x":"abcdefghijklmnopqrstuvwxyzabcdefghijklmnopqrstuvwxyz"}]/')
 }
 
+# bats test_tags=release
 @test "killed in the middle of it and started again: no row is missing" {
 	make_log evict
 	serve server t

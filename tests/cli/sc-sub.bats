@@ -1,5 +1,6 @@
 # sc-sub: options and their words, where it begins and stops, what finishes a row (pipe, file, --exec, --ack-fd), the
 # cursor file, filters, refusals with their statuses. The server is sc-serve on a log of ten rows, or lines of standard input.
+# bats file_tags=quick, asan:long
 
 load ../lib/common
 

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # Origins, hosts, CORS and browser tokens in sc-serve, sc-broker and sc-streams. access-rule.bats has the rule itself.
 # shellcheck disable=SC2154 # common.bash sets port, url, pid and ended
+# bats file_tags=asan:long
 
 load ../lib/common
 load http

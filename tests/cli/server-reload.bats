@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # In each server, a replaced token file or certificate either takes effect or shows in the metrics.
 # shellcheck disable=SC2154 # common.bash sets port, url, pid and ended
+# bats file_tags=asan:long
 
 load ../lib/common
 load http

@@ -2,6 +2,7 @@
 #
 # host is a local directory. bindfs shows it as remote, with locks and caches of its own, as another machine would have.
 # shellcheck disable=SC2154 # bats and common.bash set the variables
+# bats file_tags=asan:long
 
 load ../lib/common
 

@@ -1,5 +1,6 @@
 # A token works only while its line is in the file, also on open connections, in all three servers.
 # shellcheck disable=SC2154 # common.bash sets port, url, ended and sc_pids
+# bats file_tags=asan:long
 
 load ../lib/common
 load http

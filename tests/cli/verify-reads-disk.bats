@@ -2,6 +2,7 @@
 #
 # disk is ext4 on a loop device. A write to its image changes the disk, but not the cached pages of its files.
 # shellcheck disable=SC2154 # bats and common.bash set the variables
+# bats file_tags=asan:long
 
 load ../lib/common
 

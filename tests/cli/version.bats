@@ -1,4 +1,5 @@
 # The version increases with each commit, in every kind of source tree. The tests use a small copy of the source.
+# bats file_tags=quick, asan:never
 
 load ../lib/common
 

@@ -88,6 +88,7 @@ whole() {
 	[[ $stderr == *NoSuchBucket*'; create the bucket, or correct its name' && ! -e new ]]
 }
 
+# bats test_tags=release
 @test "killed in any upload, the next run ends the work" {
 	make_log 2000
 	n=0

@@ -1,5 +1,6 @@
 # sc-capture passes the Autobahn WebSocket conformance suite. SC_AUTOBAHN_CASES selects other cases.
 # setup: autobahn
+# bats file_tags=release
 
 load ../lib/common
 

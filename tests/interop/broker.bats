@@ -1,6 +1,7 @@
 # Other people's programs are nodes of sc-broker: python websockets with msgpack, byte for byte and in both orders, and the
 # published wsmsg client. The cases are in broker_cases.py and wsmsg_client.py.
 # setup: wsmsg
+# bats file_tags=quick
 
 load ../lib/common
 load interop

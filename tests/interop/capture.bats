@@ -2,6 +2,7 @@
 # follows a script (feedserver.py) and reports what it saw: nothing that was received may be lost, and each loss of the
 # connection is told.
 # setup: venv
+# bats file_tags=quick
 
 load ../lib/common
 load clock
@@ -81,6 +82,7 @@ whole_feed() { # SCRIPT...: all frames arrive once, whatever the connections do
 	done
 }
 
+# bats test_tags=long
 @test "429 with Retry-After: waits as long as it is told, then goes on" {
 	upstream 'http 429 Retry-After=2' 'play rest'
 	run -0 --separate-stderr capture --count "$frames"
@@ -164,6 +166,7 @@ times_out() {
 	[[ $stderr == *"127.0.0.1:$at"* ]]
 }
 
+# bats test_tags=long
 @test "nobody listens: few tries and little work in some seconds" {
 	at=$(free_port)
 	run -69 --separate-stderr sc-capture "ws://127.0.0.1:$at/feed" --retry-for 5s

@@ -87,6 +87,7 @@ caught_up() { # caught_up ARGUMENT...: all rows, into got
 	[[ $stderr == *AWS_CA_BUNDLE* ]]
 }
 
+# bats test_tags=release
 @test "killed at any moment of a catch-up and started again: nothing is missing, and what comes twice is the run that was cut" {
 	make_log
 	by_proxy "$weed" '* GET sealed/ pass'

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # The recipe for Centrifuge against the real server; see server_cases.py.
 # setup: centrifuge
+# bats file_tags=release
 
 load ../lib/common
 

@@ -16,6 +16,7 @@ channels() { PYTHONPATH=$SC_INTEROP/socketio "${python_new[@]}" -B "$SC_TESTS/in
 	channels recipes
 }
 
+# bats test_tags=release
 @test "the check names exactly the channel that is removed from a recording" {
 	[[ -n ${SC_FEEDS-} ]] || skip 'SC_FEEDS is not set'
 	tar --zstd -xf "$SC_FEEDS/recorded.tar.zst"

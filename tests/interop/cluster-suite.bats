@@ -3,6 +3,7 @@
 # It has deadlines in real time, which other tests must not use up.
 # run: alone
 # setup: seaweedfs durable
+# bats file_tags=release
 
 load ../lib/common
 load cluster

@@ -91,6 +91,7 @@ postgresql_scenario() {
 	scenario "$1" unshare --map-user=1
 }
 
+# bats test_tags=release
 @test "MQTT: JSON is missing only in reported outages" {
 	use_mosquitto
 	guide_scenario MQTT Mqtt
@@ -101,17 +102,20 @@ postgresql_scenario() {
 	guide_scenario MQTT MqttHex
 }
 
+# bats test_tags=release
 @test "MQTT: a stop during a burst garbles nothing, and loses at most one message" {
 	use_mosquitto
 	guide_scenario MQTT mqtt_stops
 }
 
+# bats test_tags=release
 @test "MQTT: --sequence reveals what the broker drops from a full queue" {
 	use_mosquitto
 	guide_scenario MQTT mqtt_drops 2>errors
 	grep -E "^sc-capture: .* warning: .*gap" errors
 }
 
+# bats test_tags=release
 @test "MQTT: a missing or wrong password fails the capture and its check" {
 	use_mosquitto
 	guide_scenario MQTT mqtt_logins
@@ -125,6 +129,7 @@ postgresql_scenario() {
 	scenario PythonScript
 }
 
+# bats test_tags=release
 @test "every polled response is stored" {
 	guide_scenario 'Poll a URL' polls
 }
@@ -138,6 +143,7 @@ postgresql_scenario() {
 	journal_scenario Journal
 }
 
+# bats test_tags=release
 @test "journal: the capture follows a new journald, and its replay is confirmed" {
 	journal_scenario journal_replays
 }
@@ -146,6 +152,7 @@ postgresql_scenario() {
 	journal_scenario journal_reboot
 }
 
+# bats test_tags=release
 @test "journal: a missing permission fails the capture and its check" {
 	journal_scenario journal_access
 }
@@ -154,10 +161,12 @@ postgresql_scenario() {
 	journal_scenario journal_expiries
 }
 
+# bats test_tags=release
 @test "PostgreSQL: every change is stored once" {
 	postgresql_scenario Postgresql
 }
 
+# bats test_tags=release
 @test "PostgreSQL: equal changes are not taken for a replay, and keep their line breaks" {
 	postgresql_scenario equal_changes
 }
@@ -166,6 +175,7 @@ postgresql_scenario() {
 	postgresql_scenario postgresql_logins
 }
 
+# bats test_tags=release
 @test "PostgreSQL: the capture continues after two expiries of its cursor, once the slot is replaced" {
 	postgresql_scenario postgresql_expiries
 }

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # The guide's Python recipe with real pandas, Polars and matplotlib. man/guide/bars.png is the output of its bars.py.
 # setup: dataframes
+# bats file_tags=release
 
 load ../lib/common
 load ../lib/guide

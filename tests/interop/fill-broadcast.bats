@@ -1,5 +1,6 @@
 # sc-catchup --fill on two captures of the broadcast of Python's websockets, which are killed in turn.
 # setup: venv
+# bats file_tags=release
 
 load ../lib/common
 

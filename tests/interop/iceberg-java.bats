@@ -3,6 +3,7 @@
 # setup: none
 # shellcheck disable=SC2154 # bats and common.bash set the variables
 # run: limit 900
+# bats file_tags=release
 
 load ../lib/common
 

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # The recipe for a Kubernetes watch against the real API server; see server_cases.py.
 # setup: kubernetes
+# bats file_tags=release
 
 load ../lib/common
 

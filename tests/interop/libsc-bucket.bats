@@ -51,6 +51,7 @@ survived() { # NAME
 	done
 }
 
+# bats test_tags=release
 @test "paused owners of several shards neither acknowledge nor read after a takeover" {
 	node --shards 3
 	stop node
@@ -105,6 +106,7 @@ survived() { # NAME
 	[[ $output == *NoSuchBucket* ]]
 }
 
+# bats test_tags=release
 @test "an outage fails the append that is under way, and the store opens again afterwards" {
 	direct=$AWS_ENDPOINT_URL
 	through "${direct##*:}"

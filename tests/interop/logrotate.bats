@@ -2,6 +2,7 @@
 # examples/feeds/file.options records the access log of a real nginx, which the real logrotate rotates.
 # setup: proxies
 # shellcheck disable=SC2154 # follow-file.bash sets record, and common.bash pid
+# bats file_tags=release
 
 load ../lib/common
 load ../cli/follow-file
@@ -89,6 +90,7 @@ survives() { # DIRECTIVE...
 @test "create" { survives create; }
 @test "copytruncate" { survives copytruncate; }
 @test "compress" { survives create compress; }
+# bats test_tags=long
 @test "compress, as Debian configures it for nginx" { survives create compress delaycompress notifempty; }
 @test "copytruncate and compress" { survives copytruncate compress; }
 @test "dateext" { survives create dateext; }
@@ -113,6 +115,7 @@ under_load() { # DIRECTIVE...
 }
 
 @test "create, while requests arrive" { under_load create compress delaycompress; }
+# bats test_tags=long
 @test "copytruncate, while requests arrive" { under_load copytruncate compress; }
 
 @test "a file that logrotate has deleted while the capture was down leaves an outage" {

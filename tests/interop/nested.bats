@@ -2,6 +2,7 @@
 # Nested and binary columns, and the import example, against the real streamcast packages.
 # setup: python
 # shellcheck disable=SC2154 # common.bash sets url and the python arrays
+# bats file_tags=release
 
 load ../lib/common
 setup() { sc_setup; }

@@ -72,6 +72,7 @@ start_minio() {
 	sc-log check data/feed
 }
 
+# bats test_tags=release
 @test "the page follows an archive on MinIO" {
 	start_minio
 	create t

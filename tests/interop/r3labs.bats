@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # A capture of Go's r3labs/sse, whose replay repeats the last event; see event_servers.py.
 # setup: r3labs
+# bats file_tags=release
 
 load ../lib/common
 

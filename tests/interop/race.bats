@@ -3,6 +3,7 @@
 # there is there once. The same in a folder, and with both held: unit/archive/owner/archive_race_test.
 # run: limit 400
 # setup: s3
+# bats file_tags=release
 
 load ../lib/common
 load places

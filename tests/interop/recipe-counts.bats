@@ -8,6 +8,7 @@ teardown() { sc_teardown; }
 
 scenario() { PYTHONPATH=$SC_INTEROP/socketio "${python_new[@]}" -B "$SC_TESTS/interop/feeds/counts.py" "$@" 3>&-; }
 
+# bats test_tags=release
 @test "every recipe accounts for each message through a burst, repeated stops and a binary payload" {
 	scenario delivery
 }

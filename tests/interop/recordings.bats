@@ -53,6 +53,7 @@ unpack() {
 	done
 }
 
+# bats test_tags=release
 @test "--infer gives every value of every recording, from each tier and in PyIceberg" {
 	export XDG_CACHE_HOME=$PWD/cache
 	unpack

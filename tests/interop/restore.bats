@@ -71,6 +71,7 @@ check_restored() {
 	check_restored
 }
 
+# bats test_tags=release
 @test "killed at full speed, restored from moto" {
 	at "$moto"
 	lose_it 2
@@ -85,6 +86,7 @@ check_restored() {
 	check_restored
 }
 
+# bats test_tags=release
 @test "a restore that is killed in any of its requests is ended by the next one" {
 	local n=0
 

@@ -253,28 +253,33 @@ whole_list() {
 	listings
 }
 
+# bats test_tags=release
 @test "moto: whole objects" {
 	odd_keys=('back\slash\')
 	at "$moto"
 	whole_objects
 }
 
+# bats test_tags=release
 @test "moto: ranges" {
 	at "$moto"
 	ranges
 }
 
+# bats test_tags=release
 @test "moto: conditions" {
 	at "$moto"
 	conditions
 }
 
+# bats test_tags=release
 @test "moto: listings" {
 	at "$moto"
 	listings
 	whole_list
 }
 
+# bats test_tags=release
 @test "listings of many pages; what boto3 wrote" {
 	for server in "$weed" "$moto"; do
 		at "$server"
@@ -309,6 +314,7 @@ P
 	done
 }
 
+# bats test_tags=release
 @test "large objects go up in parts, under the same conditions" {
 	for _ in 1 2 3 4 5; do cat large; done >larger # 20 MB: 4 parts
 	for server in "$weed" "$moto"; do

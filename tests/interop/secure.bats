@@ -1,5 +1,6 @@
 # TLS and proxies, between sc-capture, sc-sub, sc-serve and other people's ends.
 # setup: venv
+# bats file_tags=quick
 
 load ../lib/common
 load interop

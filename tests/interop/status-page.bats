@@ -2,6 +2,7 @@
 # The status page of sc-serve and the example dashboard in Chromium. status-page.js has the steps.
 # setup: node
 # shellcheck disable=SC2154 # common.bash sets port and url
+# bats file_tags=release
 
 load ../lib/common
 load ../cli/timeline
@@ -15,6 +16,7 @@ teardown() { sc_teardown; }
 
 browse() { node "$SC_TESTS/interop/status-page.js" "$1" "$port"; }
 
+# bats test_tags=long
 @test "the page shows exact rows as text, pauses, samples a burst and copies a working command" {
 	echo '[9007199254740993,1]' | sc-log append -q --mirror t
 	mkdir archive
@@ -47,6 +49,7 @@ browse() { node "$SC_TESTS/interop/status-page.js" "$1" "$port"; }
 	[[ $output != *'sc_stream_last_row_age_seconds{'* ]]
 }
 
+# bats test_tags=long
 @test "the page marks failing logs and stopped consumers, and gives the reasons" {
 	mkdir -p data/corrupt backup
 	echo '{' >data/corrupt/log.json

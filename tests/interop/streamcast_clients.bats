@@ -181,22 +181,34 @@ for number in range(1000):
 }
 
 @test "streamcast 0.1.0 subscribes from the start" { subscribes 1; }
+# bats test_tags=release
 @test "streamcast 0.1.0 passes from replay into live, and ends with the server" { goes_live 1; }
+# bats test_tags=release
 @test "streamcast 0.1.0 resumes from its cursor" { resumes 1; }
+# bats test_tags=release
 @test "streamcast 0.1.0 is refused with the right words and numbers" { is_refused 1; }
+# bats test_tags=release
 @test "streamcast 0.1.0 is told what was evicted" { is_evicted 1; }
+# bats test_tags=release
 @test "streamcast 0.1.0 is dropped when too slow, after an unbroken prefix" { is_too_slow 1; }
 
+# bats test_tags=release
 @test "streamcast 0.8.0 subscribes from the start" { subscribes 2; }
+# bats test_tags=release
 @test "streamcast 0.8.0 passes from replay into live, and ends with the server" { goes_live 2; }
+# bats test_tags=release
 @test "streamcast 0.8.0 resumes from its cursor" { resumes 2; }
+# bats test_tags=release
 @test "streamcast 0.8.0 is refused with the right words and numbers" { is_refused 2; }
 
 @test "the newest streamcast subscribes over protocol 4" { subscribes 4; }
+# bats test_tags=release
 @test "the newest streamcast passes from replay into live over protocol 4" { goes_live 4; }
+# bats test_tags=release
 @test "the newest streamcast resumes over protocol 4" { resumes 4; }
 @test "the newest streamcast is refused over protocol 4 with the right words and numbers" { is_refused 4; }
 @test "the newest streamcast is told what was evicted over protocol 4" { is_evicted 4; }
+# bats test_tags=release
 @test "the newest streamcast is dropped over protocol 4 when too slow" { is_too_slow 4; }
 
 @test "the newest streamcast subscribes over protocol 5" { subscribes 5; }

@@ -51,6 +51,7 @@ fails_with_hint() {
 	scenario exactly_once "$url/trades"
 }
 
+# bats test_tags=release
 @test "publisher= stores each row once across a killed server and a rebuilt index" {
 	serve server --publish data/trades
 	start flood "${python_new[@]}" "$SC_TESTS/interop/streamcast_current.py" flood "$url/trades"
@@ -100,6 +101,7 @@ build_history() {
 	sc-log read --times data/trades >want
 }
 
+# bats test_tags=release
 @test "catch_up and snapshots read a local table that appears while the server runs" {
 	serve server --max-replay 20 renamed=data/trades
 	build_history --sort-by price
@@ -126,6 +128,8 @@ old_catch_up() {
 	same want got
 }
 
+# bats test_tags=release
 @test "0.1.0 catches up from S3" { old_catch_up 1 --no-table-times "${python_old[@]}"; }
 
+# bats test_tags=release
 @test "0.8.0 catches up from S3" { old_catch_up 2 --quiet "${python_mid[@]}"; }

@@ -29,6 +29,7 @@ publishes() {
 	[[ $stderr == *'omit --producer' ]]
 }
 
+# bats test_tags=release
 @test "publishing to 0.8.0" {
 	peer server "${python_mid[@]}" "$SC_TESTS/interop/streamcast_server.py" --root root --publish
 	publishes

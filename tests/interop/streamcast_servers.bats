@@ -194,21 +194,32 @@ survives_being_slow() {
 }
 
 @test "sc-sub reads from a streamcast 0.1.0 server" { reads old; }
+# bats test_tags=release
 @test "sc-sub resumes from its cursor after kill -9, at 0.1.0" { resumes_after_kill old; }
+# bats test_tags=release
 @test "sc-sub goes on when a 0.1.0 server comes back" { resumes_after_server old; }
+# bats test_tags=release
 @test "sc-sub is refused by a 0.1.0 server with 79 and 66" { is_refused old; }
+# bats test_tags=release
 @test "sc-sub, cut off by a 0.1.0 server as too slow, goes on where it was" { survives_being_slow old; }
 
+# bats test_tags=release
 @test "sc-sub reads from a streamcast 0.8.0 server" { reads mid; }
+# bats test_tags=release
 @test "sc-sub resumes from its cursor after kill -9, at 0.8.0" { resumes_after_kill mid; }
+# bats test_tags=release
 @test "sc-sub is refused by a 0.8.0 server with 79 and 66" { is_refused mid; }
 
 @test "sc-sub reads from the newest streamcast server" { reads new; }
+# bats test_tags=release
 @test "sc-sub resumes from its cursor after kill -9, at the newest" { resumes_after_kill new; }
+# bats test_tags=release
 @test "sc-sub goes on when the newest server comes back" { resumes_after_server new; }
 @test "sc-sub is refused by the newest server with 79 and 66" { is_refused new; }
+# bats test_tags=release
 @test "sc-sub, cut off by the newest server as too slow, goes on where it was" { survives_being_slow new; }
 
+# bats test_tags=release
 @test "sc-sub prints rows of a 0.1.0 stream without a log, with null for the offset" {
 	upstream old
 	start subscriber sc-sub --cursor unused --count 1 "$url/live"
@@ -230,8 +241,12 @@ survives_being_slow() {
 	[ "$(offsets subscriber.out)" = $'1\n2' ]
 }
 
+# bats test_tags=release
 @test "sc-sub catches up from a mirror's archive where a 0.1.0 server does not go back so far" { catches_up old; }
+# bats test_tags=release
 @test "sc-sub catches up from a mirror's archive where a 0.8.0 server does not go back so far" { catches_up mid; }
 @test "sc-sub catches up from a mirror's archive where the newest server does not go back so far" { catches_up new; }
+# bats test_tags=release
 @test "sc-sub says that a 0.1.0 server's own archive is none of ours" { names_its_own old s3://ice/prod 69; }
+# bats test_tags=release
 @test "sc-sub says that a 0.8.0 server's own archive is none of ours" { names_its_own mid s3://ice/prod 69; }

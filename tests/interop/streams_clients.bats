@@ -226,7 +226,9 @@ cursor() {
 	[[ $(cat c) == "$(tail_of c)" ]]
 }
 
+# bats test_tags=release
 @test "a cursor holds the server's offset, and leaves nothing out over kill -9: long-polls" { both cursor long-poll; }
+# bats test_tags=release
 @test "a cursor holds the server's offset, and leaves nothing out over kill -9: events" { both cursor sse; }
 
 published_or_done() { lines pub.out "$1" || ! running pub; }
@@ -252,6 +254,7 @@ producer() {
 	[[ $output == 4000 ]]
 }
 
+# bats test_tags=release
 @test "an idempotent producer, killed again and again: each row once, in order" { both producer; }
 
 # The server goes and comes again under a producer and a subscriber. Theirs is stopped with a signal: after kill -9 it may
@@ -278,16 +281,19 @@ restarts() {
 	same stored sub.out
 }
 
+# bats test_tags=release
 @test "the server restarted under a producer and a subscriber: long-polls" {
 	theirs
 	restarts TERM theirs long-poll
 }
 
+# bats test_tags=release
 @test "the server restarted under a producer and a subscriber: events" {
 	theirs
 	restarts TERM theirs sse
 }
 
+# bats test_tags=release
 @test "sc-streams killed under a producer and a subscriber: events" {
 	ours
 	restarts KILL ours sse
@@ -339,6 +345,7 @@ stored() {
 	[[ $(messages w | wc -l) -ge $1 ]]
 }
 
+# bats test_tags=release
 @test "Stream-Seq: several writers of the same lines, killed at will" { both writers; }
 
 @test "deleted, expired, never there" {

@@ -94,6 +94,7 @@ not_passed() {
 	[ "$output" = good ]
 }
 
+# bats test_tags=release
 @test "our tests of the protocol fail on the official reference server where it is at fault, and pass elsewhere" {
 	run env SC_STREAMS_REFERENCE=1 timeout 500 python3 -B "$SC_TESTS/streams/protocol.py"
 	echo "$output" | grep -v '^ok'

@@ -1,6 +1,7 @@
 # Plain WebSocket clients of other people subscribe to sc-serve: python websockets, npm ws, wscat, and a browser (both
 # WebSocket and server-sent events). All must get the lines of the log, byte for byte.
 # setup: venv node
+# bats file_tags=quick
 
 load ../lib/common
 load interop
@@ -80,18 +81,21 @@ teardown() { sc_teardown; }
 	grep -F '"serves":["any"]' wscat.out
 }
 
+# bats test_tags=long
 @test "a browser gets the log's lines over WebSocket" {
 	serve server data/any
 	node "$SC_TESTS/interop/browser.js" ws "$url/any?offset=0" "$rows_held" >got
 	same want got
 }
 
+# bats test_tags=long
 @test "a browser gets the log's lines as server-sent events" {
 	serve server data/any
 	node "$SC_TESTS/interop/browser.js" sse "http://127.0.0.1:$port/any?offset=0" "$rows_held" >got
 	same want got
 }
 
+# bats test_tags=long
 @test "a browser from a page that is not on the list is refused" {
 	serve server --origin https://app.example data/any
 	run -1 node "$SC_TESTS/interop/browser.js" ws "$url/any?offset=0" 1
@@ -112,6 +116,7 @@ sc_events() {
 	[[ $(grep -c '^data: \[' curl.out) -ge $1 ]]
 }
 
+# bats test_tags=release
 @test "all at once, while rows are appended, get the same bytes" {
 	serve server data/any
 	start python "${python_new[@]}" "$SC_TESTS/interop/wsclient.py" --count 5300 "$url/any?offset=0"

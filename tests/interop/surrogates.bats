@@ -1,5 +1,6 @@
 # An unpaired surrogate escape, which JavaScript writes for truncated text, costs no row and hides none.
 # setup: venv
+# bats file_tags=quick
 
 load ../lib/common
 

@@ -3,6 +3,7 @@
 # setup: seaweedfs clickhouse
 # shellcheck disable=SC2154 # bats and common.bash set the variables
 # run: limit 600
+# bats file_tags=release
 
 load ../lib/common
 load places
@@ -27,10 +28,12 @@ scenario() { PYTHONPATH=$SC_TESTS/fault "${python_new[@]}" -B "$SC_TESTS/interop
 	scenario life_cycle "$shelf"
 }
 
+# bats test_tags=long
 @test "a log without a schema keeps its bytes, also after it gets a schema" {
 	scenario no_schema "$shelf"
 }
 
+# bats test_tags=long
 @test "ClickHouse can follow the version hint, as its older releases must" {
 	seq 3 | sc-log append -q --create t
 	sc-seal t --force --table
@@ -39,6 +42,7 @@ print(chdb.query(\"SELECT count() FROM icebergLocal('$PWD/t/', SETTINGS iceberg_
 	[[ $output == 3 ]]
 }
 
+# bats test_tags=long
 @test "pyiceberg lists the entries of a manifest" {
 	seq 3 | sc-log append -q --create t
 	sc-seal t --force --table

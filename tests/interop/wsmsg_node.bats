@@ -1,6 +1,7 @@
 # sc-node at the server of the published wsmsg package: the other order of elements, acks that it does not wait for, no patterns of
 # subjects on its side; and beside that package's own nodes.
 # setup: wsmsg
+# bats file_tags=quick
 
 load ../lib/common
 

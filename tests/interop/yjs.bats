@@ -34,6 +34,7 @@ edit_across_restart() {
 }
 
 # With server-sent events, the Yjs server never ends a response whose source has broken off.
+# bats test_tags=release
 @test "Yjs clients that long-poll also agree after sc-streams is killed" {
 	edit_across_restart KILL long-poll
 }

@@ -2,6 +2,7 @@
 # The time from each failure to the first missing request is appended to drill.txt in the build directory.
 # shellcheck disable=SC2154 # drill.bash sets failed_at
 # run: limit 3000
+# bats file_tags=release
 
 load ../lib/common
 load container

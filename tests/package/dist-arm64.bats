@@ -1,6 +1,7 @@
 # `make dist ARCH=arm64` on x86-64, run under qemu-user. Emulation does not have ARM's weaker memory order.
 # shellcheck disable=SC2154,SC2034 # shared with dist.bash
 # run: limit 1800
+# bats file_tags=release
 
 arch=arm64
 load dist

@@ -1,6 +1,7 @@
 # `make dist`: the archives in a root with only glibc 2.34 and BusyBox, and the image under bubblewrap.
 # shellcheck disable=SC2154,SC2034 # shared with dist.bash
 # run: limit 1800
+# bats file_tags=release
 
 arch=$(dpkg --print-architecture || :)
 load dist

@@ -1,6 +1,7 @@
 # The guide says that you need not stop the services for an upgrade. So an append and a capture of the last release, which is
 # built from git history, must keep recording while today's sc-seal rewrites their log's settings and deletes its old rows.
 # shellcheck disable=SC2154 # bats and common.bash set the variables
+# bats file_tags=long
 
 load ../lib/common
 

@@ -3,6 +3,7 @@
 # Both logs have inferred tables of format 4. market has two captures, whose report has first_boot, and its rows 41 to 50 are
 # shipped, but not sealed. quoted has prices, long ids and postal codes in strings, which its table stores as text.
 # shellcheck disable=SC2154 # bats sets the variables
+# bats file_tags=asan:release
 
 load ../lib/common
 

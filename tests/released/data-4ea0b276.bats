@@ -3,6 +3,7 @@
 # events has five server-sent events that are shipped, but not sealed, and a note with the last one's id. items has three rows for
 # each line of expected/items-input, stored with --source and --unnest. streams is a stream store that has the file network-fs.
 # shellcheck disable=SC2154,SC2016 # bats and common.bash set the variables; rows contain $
+# bats file_tags=asan:long
 
 load ../lib/common
 

@@ -1,4 +1,5 @@
 # A sample of a local stream store in format 2 opens whole. Its first three messages were written in format 1.
+# bats file_tags=asan:release
 
 load ../lib/common
 

@@ -1,5 +1,6 @@
 # A sample of log format 6 and its archive open whole, with their corrected times.
 # Rows 11 to 30 are stored with a time in 2100, in a segment and in the journal that has rows 31 to 40.
+# bats file_tags=asan:release
 
 load ../lib/common
 

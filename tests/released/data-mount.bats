@@ -1,6 +1,7 @@
 # A released log and stream store, on a file system that is not known to be local, can be read as they are, and written after
 # --force-network-fs. The type is faked, so this needs no root. The release 4321d9b1 has the same format of store as the sample's.
 # shellcheck disable=SC2154 # bats and common.bash set the variables
+# bats file_tags=asan:release
 
 load ../lib/common
 

@@ -1,4 +1,5 @@
 # Samples of log format 5, a log's store and a store with shards open whole, and can be written to.
+# bats file_tags=asan:release
 
 load ../lib/common
 

@@ -1,5 +1,6 @@
 # A sample of log format 8 and its archive open whole. The log is retired, has a widened column, and records
 # every kind of retention limit.
+# bats file_tags=asan:release
 
 load ../lib/common
 

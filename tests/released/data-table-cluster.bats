@@ -1,5 +1,6 @@
 # Samples of log formats 3 and 4, table 1 and cluster store 1 open whole, and can be written to.
 # shellcheck disable=SC2154 # bats sets stderr
+# bats file_tags=asan:release
 
 load ../lib/common
 

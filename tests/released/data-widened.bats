@@ -1,5 +1,6 @@
 # A sample of log format 7 and its archive open whole. Its schemas have every x-sc-type, a replaced guess,
 # a widened integer and an added nested field. Rows 1 to 3 are in segments, and row 4 is in the journal.
+# bats file_tags=asan:release
 
 load ../lib/common
 

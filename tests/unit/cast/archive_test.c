@@ -4,6 +4,7 @@
  * meanwhile; what nobody holds is said with true numbers. Method: a log whose rows are sealed,
  * archived and given up at random under random steps of subscribers.
  */
+// run: tags asan:release
 #include "archive_model.h"
 
 TEST(anything_at_any_time)

@@ -57,7 +57,7 @@ static void run_durable(uint64_t ring, int wire, uint64_t backlog, uint64_t step
 	close_model();
 }
 
-TEST(exactly_once)
+TAGGED_TEST(exactly_once, "long, asan:release")
 {
 	seed = 88172645463325252u;
 	run_durable(SC_RING_MIN, 1, 0, 50000, false);
@@ -176,7 +176,7 @@ TEST(exactly_once_while_trimmed)
 	run_durable(SC_RING_MIN, 1, 0, 50000, true);
 }
 
-TEST(exactly_once_until_dropped)
+TAGGED_TEST(exactly_once_until_dropped, "asan:release")
 {
 	seed = 99172645463325252u;
 	run_durable(SC_RING_MIN, 5, 200, 50000, false);

@@ -172,7 +172,7 @@ TEST(the_stored_form_is_read_and_a_corrupt_one_is_kept)
 	CHECK_INT(sc_lease_step(&b, true, &err), SC_E_DATA);
 }
 
-TEST(random_faults_never_give_two_holders)
+TAGGED_TEST(random_faults_never_give_two_holders, "long, asan:release")
 {
 	unsigned seed = 1;
 

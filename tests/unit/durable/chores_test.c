@@ -253,7 +253,7 @@ TEST(what_a_fork_showed_goes_with_it)
 
 /* A fork of a fork shows what the fork itself does not any more; and while all is looked through,
  * others are made and go. */
-TEST(forks_come_and_go_while_they_are_looked_through)
+TAGGED_TEST(forks_come_and_go_while_they_are_looked_through, "long, asan:release")
 {
 	uint64_t offsets[10];
 	char path[32], sub[32];
@@ -351,7 +351,7 @@ static int produce(const char *path)
 }
 
 /* A reader of very many streams must not fill the memory with when it read which. */
-TEST(last_accesses_of_very_many_streams_are_stored_soon)
+TAGGED_TEST(last_accesses_of_very_many_streams_are_stored_soon, "long, asan:release")
 {
 	struct sc_ds_settings set = settings();
 

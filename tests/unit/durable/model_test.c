@@ -639,7 +639,7 @@ TEST(a_write_in_flight_at_a_crash_may_only_renew_a_ttl)
 	run_seed(85130514510023);
 }
 
-TEST(random_sequences)
+TAGGED_TEST(random_sequences, "long, asan:release")
 {
 	uint64_t seed;
 
@@ -653,7 +653,7 @@ TEST(random_sequences)
 	}
 }
 
-TEST(the_engine_on_slatedb_does_what_the_oracle_does)
+TAGGED_TEST(the_engine_on_slatedb_does_what_the_oracle_does, "long, asan:release")
 {
 	const char *more = getenv("SC_DS_SEEDS");
 	uint64_t count = 4 + (more ? strtoull(more, NULL, 10) : 0);

@@ -2,6 +2,7 @@
  * outage_queue_test: a follower's memory stays bounded, and it still gets each outage once.
  * Method: several times as many outages as a record holds, with rows between them and without.
  */
+// run: tags asan:release
 #include "history/outage_queue.h"
 
 #include "../check.h"

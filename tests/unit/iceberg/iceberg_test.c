@@ -485,7 +485,7 @@ static void recover(bool through)
 	finish();
 }
 
-TEST(a_kill_or_failure_at_any_step_leaves_a_readable_table)
+TAGGED_TEST(a_kill_or_failure_at_any_step_leaves_a_readable_table, "long, asan:release")
 {
 	each_call(DIE, 100, start, life_cycle, recover);
 	each_call(TEAR, 20, start, life_cycle, recover);
@@ -530,7 +530,7 @@ static void check_steady(int64_t interval_us, int64_t data_min, int64_t data_max
 	finish();
 }
 
-TEST(metadata_and_work_stop_growing)
+TAGGED_TEST(metadata_and_work_stop_growing, "release, asan:release")
 {
 	check_steady(1000, 1000, 1000);
 	check_steady(HOUR / 60, 60, 91);

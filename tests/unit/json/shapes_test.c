@@ -1,4 +1,5 @@
 /* Gives one inference random rows and another their shapes, and compares the whole state of both. */
+// run: tags asan:release
 #include "json/shapes.h"
 
 #include "../check.h"

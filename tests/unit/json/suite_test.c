@@ -4,6 +4,7 @@
  * by a sanitizer). SC_JSONTESTSUITE names a checkout of the suite, which has the directory
  * test_parsing. Without it the test is skipped.
  */
+// run: tags long
 #include <dirent.h>
 #include <limits.h>
 

@@ -5,6 +5,7 @@
  * call that can fail (SC_FAULT, which is read at start: the test starts itself again as
  * `crash_test child`).
  */
+// run: tags asan:release
 #include <signal.h>
 #include <sys/wait.h>
 #include <time.h>

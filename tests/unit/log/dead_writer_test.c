@@ -7,6 +7,7 @@
  * the first one can die at.
  */
 // run: limit 600
+// run: tags release, asan:release
 #include <signal.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>

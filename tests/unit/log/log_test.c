@@ -44,7 +44,7 @@ TEST(log_first_rows)
 	log_done();
 }
 
-TEST(log_many_sizes_and_journals)
+TAGGED_TEST(log_many_sizes_and_journals, "release, asan:release")
 {
 	/*
 	 * rows per commit, among them ones of several blocks; small journals, so that many are

@@ -6,6 +6,7 @@
  * for each call, until one gets through; writes are also torn in their middle. Then processes that
  * append, migrate, seal and read at once and are killed.
  */
+// run: tags long, asan:release
 #include "die.h"
 #include "killed.h"
 #include "log/seal/seal.h"

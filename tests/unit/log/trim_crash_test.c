@@ -5,6 +5,7 @@
  * trim leaves. Method: a process that waits with the log open, so that nobody opens it, and so
  * mends it, after the death; one run for each call.
  */
+// run: tags long, asan:release
 #include <sys/prctl.h>
 #include <sys/wait.h>
 

@@ -3,6 +3,7 @@
  * Method: this program as its own child, with every allocation from the Nth on failed, or the Nth
  * alone (SC_FAULT), for each N of a run in which everything happens.
  */
+// run: tags asan:release
 #include <sys/wait.h>
 #include <unistd.h>
 

@@ -269,7 +269,7 @@ TEST(a_wall_clock_of_long_ago)
 	GOT(p, "M1 c/s 1");
 }
 
-TEST(what_is_damaged_is_refused)
+TAGGED_TEST(what_is_damaged_is_refused, "long, asan:release")
 {
 	struct sc_err err;
 	size_t len;

@@ -1,4 +1,5 @@
 /* The whole contract of <sc/streams.h> on a bucket of several shards, and what only buckets do. */
+// run: tags long
 #include <glob.h>
 
 #include "durable/node/placement.h"

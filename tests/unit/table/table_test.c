@@ -342,7 +342,7 @@ TEST(a_dotted_name_never_equals_the_path_of_a_nested_field)
 	finish();
 }
 
-TEST(large_rows_are_sorted_beyond_the_memory_limit)
+TAGGED_TEST(large_rows_are_sorted_beyond_the_memory_limit, "long, asan:release")
 {
 	struct sc_bytes row = { .max = 1 << 20 };
 
@@ -361,7 +361,7 @@ TEST(large_rows_are_sorted_beyond_the_memory_limit)
 	finish();
 }
 
-TEST(the_widest_schema_fits)
+TAGGED_TEST(the_widest_schema_fits, "long, asan:release")
 {
 	struct sc_bytes schema = { .max = 1 << 20 }, row = { .max = 1 << 20 };
 	char query[700];

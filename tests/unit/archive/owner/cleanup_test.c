@@ -1,4 +1,5 @@
 /* Clean-up frees space, so a very long listing must not block it. */
+// run: tags long, asan:release
 #include "../archive_help.h"
 
 #include "archive/archive_internal.h"

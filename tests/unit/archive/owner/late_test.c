@@ -7,6 +7,7 @@
  * segments; they are real ones, of a log with the same id that went another way.
  */
 // run: limit 400
+// run: tags long, asan:release
 #include "../archive_help.h"
 
 #include "archive/archive_internal.h"
@@ -365,7 +366,7 @@ static void every_way(size_t sealed)
 	log_done();
 }
 
-TEST(a_machine_that_had_sealed_some)
+TAGGED_TEST(a_machine_that_had_sealed_some, "release")
 {
 	every_way(3);
 }

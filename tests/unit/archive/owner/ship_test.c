@@ -370,7 +370,7 @@ static int ship_one_more(void)
 }
 
 /* Many small objects become one: the one is there before they go. */
-TEST(dies_while_objects_are_merged)
+TAGGED_TEST(dies_while_objects_are_merged, "long, asan:release")
 {
 	static char log_kept[300], shelf_kept[300];
 	static long nth; /* static: longjmp leaves them alone */
@@ -400,17 +400,17 @@ TEST(dies_while_objects_are_merged)
 	log_done();
 }
 
-TEST(dies_at_every_call)
+TAGGED_TEST(dies_at_every_call, "long, asan:release")
 {
 	every_call(DIE);
 }
 
-TEST(dies_in_every_write)
+TAGGED_TEST(dies_in_every_write, "release, asan:release")
 {
 	every_call(TEAR);
 }
 
-TEST(fails_at_every_call)
+TAGGED_TEST(fails_at_every_call, "release, asan:release")
 {
 	every_call(FAIL_ONCE);
 }

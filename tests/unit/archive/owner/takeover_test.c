@@ -7,6 +7,7 @@
  * archive in a folder.
  */
 // run: limit 400
+// run: tags asan:release
 #include "archive/owner/owner_internal.h"
 #include "../archive_help.h"
 #include "../../log/die.h"

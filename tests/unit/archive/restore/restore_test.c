@@ -733,18 +733,18 @@ static void every_call(enum how h, uint64_t sealed, uint64_t rows)
 	log_done();
 }
 
-TEST(dies_at_every_call)
+TAGGED_TEST(dies_at_every_call, "long, asan:release")
 {
 	every_call(DIE, 300, 400);
 	every_call(DIE, 0, 200);
 }
 
-TEST(dies_in_every_write)
+TAGGED_TEST(dies_in_every_write, "long, asan:release")
 {
 	every_call(TEAR, 300, 400);
 }
 
-TEST(fails_at_every_call)
+TAGGED_TEST(fails_at_every_call, "long, asan:release")
 {
 	every_call(FAIL_ONCE, 300, 400);
 }

@@ -3,6 +3,7 @@
  * model of a server with producers: whatever is lost and whoever is restarted, each row is stored
  * once and in order.
  */
+// run: tags asan:release
 #include "../../check.h"
 #include "cast/client/outbox.h"
 #include "json/scan.h"

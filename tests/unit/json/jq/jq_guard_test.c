@@ -3,6 +3,7 @@
  * run without guards, and again with them, which an inexact number in the program brings in; many
  * in one, since libjq is slow to compile.
  */
+// run: tags long, asan:release
 #include "json/jq/jq.h"
 #include "../../check.h"
 

@@ -1,4 +1,5 @@
 /* A repair that is killed or fails at any call, or that runs beside other processes, loses no row. */
+// run: tags long, asan:release
 #include <signal.h>
 #include <sys/prctl.h>
 
@@ -42,7 +43,7 @@ TEST(killed_in_a_repair)
 	interrupt(DIE, run_scrub);
 }
 
-TEST(a_call_fails_in_a_repair)
+TAGGED_TEST(a_call_fails_in_a_repair, "release")
 {
 	interrupt(FAIL_ONCE, run_scrub);
 }

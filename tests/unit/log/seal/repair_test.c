@@ -2,6 +2,7 @@
  * Damaged and missing files. Readers name exactly the lost rows, whatever is done to the log later, and
  * a repair from a second copy brings them back.
  */
+// run: tags asan:release
 #include "repair_help.h"
 
 enum index_state { KEPT, REBUILT, REINDEXED };

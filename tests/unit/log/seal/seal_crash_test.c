@@ -5,6 +5,7 @@
  * until one gets through; writes are also torn in their middle. Then processes that append, seal,
  * compact and read at once and are killed.
  */
+// run: tags long, asan:release
 #include "../die.h"
 #include "../killed.h"
 

@@ -5,6 +5,7 @@
  *         pieces; TLS checks the name; an address that is not allowed is never connected to.
  * Method  a thread with a socket is the other end, with a certificate made by openssl(1).
  */
+// run: tags asan:release
 #include "net/http/post.h"
 
 #include <arpa/inet.h>

@@ -4,6 +4,7 @@
  * Method  a server in a thread, raw sockets against it; memory, descriptors and loop turns are
  *         looked at.
  */
+// run: tags asan:release
 #include <malloc.h>
 #include <signal.h>
 #include <stdlib.h>
