@@ -80,7 +80,7 @@ if step build; then
 
 	export LD_LIBRARY_PATH=$SC_INTEROP/libcurl-8.14.1/lib
 	step loads_libcurl "$SC_INTEROP/libcurl-8.14.1"
-	step run_bats --filter 'signing|signed|SeaweedFS: (whole|listings)|swept' tests/cli/s3-providers.bats tests/interop/s3.bats
+	step run_bats --filter 'signing|signed|SeaweedFS: (whole|listings)|swept' tests/cli/sc-seal/s3-providers.bats tests/interop/s3.bats
 fi
 echo "$passed passed, $failed failed"
 [[ $failed -eq 0 ]]

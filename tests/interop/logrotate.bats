@@ -5,7 +5,7 @@
 # bats file_tags=release
 
 load ../lib/common
-load ../cli/follow-file
+load ../lib/follow-file
 
 export PATH=$PATH:/usr/sbin:/sbin
 

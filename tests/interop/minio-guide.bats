@@ -5,7 +5,7 @@
 load ../lib/common
 load ../lib/guide
 load places
-load ../cli/damage
+load ../lib/damage
 
 servers_options=(--minio)
 recipe='Copy an archive to B2 or Google'

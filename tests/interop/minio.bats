@@ -4,7 +4,7 @@
 
 load ../lib/common
 load places
-load ../cli/damage
+load ../lib/damage
 
 servers_options=(--minio)
 

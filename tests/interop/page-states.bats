@@ -62,7 +62,7 @@ start_minio() {
 	create behind
 	sc-seal data/behind --archive kept --force
 	create behind 2
-	start feed "${in_network[@]}" "$SC_TESTS/cli/peer.py" run 'until [ -e send ] || [ ! -e feed.out ]; do sleep 0.02; done' text 1
+	start feed "${in_network[@]}" "$SC_TESTS/lib/peer.py" run 'until [ -e send ] || [ ! -e feed.out ]; do sleep 0.02; done' text 1
 	wait_for test -s feed.out
 	start capture "${in_network[@]}" sc-capture "ws://127.0.0.1:$(head -n 1 feed.out)/" --log data/feed
 	wait_for test -s data/feed/.status/capture

@@ -38,7 +38,7 @@ unpack() {
 	unpack
 	for file in messages/*; do
 		[[ -s $file ]] || continue
-		start feed "$SC_TESTS/cli/peer.py" file "$file"
+		start feed "$SC_TESTS/lib/peer.py" file "$file"
 		wait_for test -s feed.out
 		rm -rf exact evolved
 		set -- "ws://127.0.0.1:$(head -n 1 feed.out)/" --count "$(wc -l <"$file")"
@@ -67,7 +67,7 @@ unpack() {
 		rows() { sc-sql -v "$1/$name" --infer 'FROM log ORDER BY litelink_offset' 2>err; }
 		sc-log append -q --create --bare "logs/$name" <"$file"
 		rows logs >journals
-		python3 -B "$SC_TESTS/cli/inferred.py" "$file" <journals
+		python3 -B "$SC_TESTS/lib/inferred.py" "$file" <journals
 		sc-seal -q "logs/$name" --force
 		rows logs | cmp - journals
 		sc-seal -q "logs/$name" --table --infer --archive archive
@@ -75,7 +75,7 @@ unpack() {
 			rows $place | cmp - journals
 			grep -q ': 1 Parquet files, 0 offsets' err
 		done
-		"${python_new[@]}" -B "$SC_TESTS/cli/inferred.py" "$file" "$PWD/archive/$name"
+		"${python_new[@]}" -B "$SC_TESTS/lib/inferred.py" "$file" "$PWD/archive/$name"
 		sc-catchup "archive/$name" --payload | cmp - "$file"
 		sc-log verify "logs/$name"
 	done

@@ -5,7 +5,7 @@
 # bats file_tags=release
 
 load ../lib/common
-load ../cli/timeline
+load ../lib/timeline
 
 setup() {
 	sc_setup
@@ -76,7 +76,7 @@ browse() { node "$SC_TESTS/interop/status-page.js" "$1" "$port"; }
 @test "an outage shows through the gap that it caused, and is listed once" {
 	local capture
 
-	start feed "$SC_TESTS/cli/peer.py" text '{"n":1}' next text '{"n":9}'
+	start feed "$SC_TESTS/lib/peer.py" text '{"n":1}' next text '{"n":9}'
 	wait_for test -s feed.out
 	shift_clock $((-12 * 3600))
 	capture=("${with_clock[@]}" sc-capture "ws://127.0.0.1:$(head -n 1 feed.out)/" --log month --sequence .n)
@@ -89,7 +89,7 @@ browse() { node "$SC_TESTS/interop/status-page.js" "$1" "$port"; }
 }
 
 @test "a replay is listed as resumed only if it was confirmed" {
-	start feed "$SC_TESTS/cli/peer.py" text 1 next text 2 next text 9
+	start feed "$SC_TESTS/lib/peer.py" text 1 next text 2 next text 9
 	wait_for test -s feed.out
 	for _ in 1 2 3; do
 		sc-capture "ws://127.0.0.1:$(head -n 1 feed.out)/?after={cursor}" --log replayed --resume . --count 1

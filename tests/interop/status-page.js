@@ -148,7 +148,7 @@ const scenarios = {
 		await shows(page, '#notice', "The server's clock is 2 h ahead");
 	},
 
-	// tests/cli/timeline.bash describes the log.
+	// tests/lib/timeline.bash describes the log.
 	async timeline(page) {
 		await page.goto(`${home}#stream=month`);
 		await shows(page, '#day-summary', /^1 outage \(3 h\), 1 gap$/);

@@ -84,9 +84,9 @@ finish_appender() {
 	[[ $ended == 0 ]]
 }
 
-# start_feed STEP...: the scripted server of cli/peer.py. Sets url.
+# start_feed STEP...: the scripted server of tests/lib/peer.py. Sets url.
 start_feed() {
-	start feed "$SC_TESTS/cli/peer.py" "$@"
+	start feed "$SC_TESTS/lib/peer.py" "$@"
 	wait_for lines feed.out 1
 	url=ws://127.0.0.1:$(head -n 1 feed.out)
 }

@@ -20,15 +20,16 @@ ROOT = HERE.parent.parent
 
 # Where a guard without a test of its own is looked for, as arguments of tests/run.sh, likeliest first.
 STORAGE_TESTS = """
-    unit/log/ unit/archive/ unit/maintain/round fault/segment fault/powercut fault/full cli/damage cli/gate cli/journal-damage
-    cli/last-copies cli/side-copies cli/spare-pieces cli/losses cli/archive- cli/backup-rules cli/former-owners cli/expiry
-    cli/consumer-files cli/log- cli/sc-log cli/sc-seal cli/replication cli/s3-providers""".split()
+    unit/log/ unit/archive/ unit/maintain/round fault/segment fault/powercut fault/full cli/damage cli/sc-seal/gate
+    cli/sc-seal/journal-damage cli/sc-seal/last-copies cli/sc-seal/side-copies cli/sc-seal/spare-pieces cli/losses
+    cli/sc-seal/archive- cli/sc-log/backup-rules cli/sc-seal/former-owners cli/sc-seal/expiry cli/readers/consumer-files
+    cli/log- cli/sc-log/sc-log cli/sc-seal/sc-seal cli/replication cli/sc-seal/s3-providers""".split()
 MODULE_TESTS = {
     "log": STORAGE_TESTS,
     "archive": STORAGE_TESTS,
-    "pipe": """unit/pipe/ cli/consumer- cli/local-cursor cli/sc-sub-cursor
-        cli/sc-pub fault/consumer_""".split(),
-    "net": "unit/net/http/ cli/token-prefix cli/server-access cli/server-reload".split(),
+    "pipe": """unit/pipe/ cli/readers/consumer- cli/readers/local-cursor cli/sc-sub/sc-sub-cursor
+        cli/sc-pub/sc-pub fault/consumer_""".split(),
+    "net": "unit/net/http/ cli/common/token-prefix cli/common/server-access cli/common/server-reload".split(),
 }
 # What "unsynced" and "unchecked" switch off.
 MUTED = [

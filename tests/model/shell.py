@@ -232,7 +232,7 @@ class Shell:
 
     def start_feed(self, steps: list[str]) -> tuple[subprocess.Popen, str]:
         """A WebSocket feed on loopback, and its port."""
-        words = [sys.executable, "-B", f"{TESTS}/cli/peer.py", *steps]
+        words = [sys.executable, "-B", f"{TESTS}/lib/peer.py", *steps]
         feed = self.start_server(words)
         port = read_until(feed, "\n").strip()
         self.note(f"LD_PRELOAD= {shlex.join(words)} &  # use the port that it prints in place of {port}")

@@ -1,4 +1,4 @@
-/* What a service manager receives. tests/cli/monitoring.bats covers the programs. */
+/* What a service manager receives. tests/cli/common/monitoring.bats covers the programs. */
 #include "cli/notify.h"
 
 #include <sys/socket.h>

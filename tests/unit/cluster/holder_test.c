@@ -1,4 +1,4 @@
-/* What proves that a holder is dead. tests/cli/cluster-restart.bats has copies and reboots. */
+/* What proves that a holder is dead. tests/cli/sc-streams/cluster-restart.bats has copies and reboots. */
 #include "cluster/holder.h"
 
 #include <sys/wait.h>

@@ -1,4 +1,4 @@
-/* How a query reacts to servers that refuse its extensions. cli/vocabulary.bats covers the rest. */
+/* How a query reacts to servers that refuse its extensions. cli/readers/vocabulary.bats covers the rest. */
 #include "cast/client/query.h"
 
 #include "../../check.h"

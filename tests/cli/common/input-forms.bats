@@ -1,0 +1,118 @@
+#!/usr/bin/env bats
+# Rows, small files and times as other tools write them: accepted, or refused by name.
+# shellcheck disable=SC2154 # common.bash sets url
+
+load ../../lib/common
+load ../../lib/guide
+load ../../lib/http
+
+setup() {
+	sc_setup
+	sc-log create t
+	printf '[\n  {"a":1},\n  {"a":2}\n]\n' >array
+	echo '{"a":1}' | iconv -t UTF-16 >wide
+}
+
+teardown() { sc_teardown; }
+
+@test "no option of sc-log append stores part of an indented array or of UTF-16" {
+	run -65 sc-log append --wrap t <array
+	[[ $output == *"jq -c '.[]'"* ]]
+	run -1 sc-log append --skip-bad bad t <array
+	cmp array bad
+	run -65 sc-log append --wrap --skip-bad bad t <wide
+	[[ $output == *'iconv -f UTF-16'* ]]
+	run -0 sc-log append t <<<$'\xef\xbb\xbf{"a":1}\r\n\x1e{"a":2}'
+	[[ $output == $'[1,{"a":1}]\n[2,{"a":2}]' ]]
+}
+
+@test "sc-pub diagnoses rows alike, and token files may be saved on Windows" {
+	printf '  # ours\r\n \r\nall abc\r\n' | iconv -t UTF-16 >tokens
+	echo abc >token
+	serve server --publish --token-file tokens t
+	run -65 sc-pub --token-file token --wrap "$url/t" <array
+	[[ $output == *"jq -c '.[]'"* ]]
+	run -0 sc-pub --token-file token "$url/t" <<<$'\xef\xbb\xbf{"a":1}'
+	[[ $output == '[1,{"a":1}]' ]]
+}
+
+@test "UTF-16 and UTF-32 need a byte order mark, and the advised command converts a file without one" {
+	printf 'a,b\r\n1,é😀\r\n' >rows
+	echo '{"properties":{"a":{"type":"string"}}}' >schema
+	for encoding in UTF-{16,32}{LE,BE}; do
+		for file in rows schema; do
+			iconv -f UTF-8 -t "$encoding" $file >unmarked.$file
+			printf '\xef\xbb\xbf' | cat - $file | iconv -f UTF-8 -t "$encoding" >marked.$file
+		done
+		[[ $(sc-sql marked.rows 'FROM log') == '{"a":1,"b":"é😀"}' ]]
+		sc-log create "$encoding" --schema marked.schema
+
+		advice="convert it with \`iconv -f $encoding -t UTF-8\`"
+		run -65 sc-sql unmarked.rows 'FROM log'
+		[[ $output == *"it is $encoding; $advice"* ]]
+		iconv -f "$encoding" -t UTF-8 unmarked.rows | cmp - rows
+		run -78 sc-log create new --schema unmarked.schema
+		[[ $output == *"it is $encoding; $advice"* && ! -e new ]]
+	done
+}
+
+@test "UTF-16 keeps its byte order and its surrogate pairs beyond the first megabyte" {
+	{ printf '\xef\xbb\xbfa,b\n' && yes '😀😀😀,x' | head -n 200000; } | iconv -f UTF-8 -t UTF-16BE >large.csv
+	[[ $(sc-sql large.csv 'SELECT a, count(*) AS n FROM log GROUP BY a') == '{"a":"😀😀😀","n":200000}' ]]
+	run -65 sc-sql <(head -c -9 large.csv) 'FROM log'
+	[[ $output == *'ends inside a character'* ]]
+}
+
+@test "a certificate in UTF-16 is refused by name" {
+	run -78 sc-serve --listen 127.0.0.1:0 --tls-cert wide --tls-key wide t
+	[[ $output == *"'wide'"*'it is UTF-16'* ]]
+}
+
+@test "a permission without a token is not a token" {
+	printf '\nread \n' >tokens
+	run -78 timeout "$SC_WAIT_S" sc-serve --listen 127.0.0.1:0 --token-file tokens t
+	[[ $output == *"'tokens': line 2: the token is missing"* ]]
+}
+
+@test "sc-serve refuses input that starts in another form, and skips it later" {
+	run -65 sc-serve --listen 127.0.0.1:0 in=- <array
+	[[ $output == *"line 1: "*"jq -c '.[]'"* ]]
+	run -1 sc-serve --listen 127.0.0.1:0 in=- < <(echo 1 | cat - array)
+	[[ $output == *'skipped line 2'*'4 lines not sent'* ]]
+}
+
+@test "plain text is refused with the advice --wrap, which keeps its white space" {
+	local writer
+
+	printf 'Error \r\n\n  \n    at f\n\tat g\t\n  {"a":1} \n' >trace
+	serve server --publish t
+	for writer in 'sc-log append t' "sc-pub $url/t"; do
+		run -65 $writer <trace
+		[[ $output == *'plain text with --wrap'* ]]
+		$writer --wrap <trace
+		diff - <(sc-log tail -n 4 --payload t) <<-'END'
+			{"$text":"Error "}
+			{"$text":"    at f"}
+			{"$text":"\tat g\t"}
+			{"a":1}
+		END
+	done
+}
+
+@test "the advice for a printed object among JSON rows stores every line" {
+	printf '{"id":9007199254740993,"p":0.10}\n{\n  port: 80\n}\nlater\n' >printed
+	run -65 sc-log append -q --wrap t <printed
+	guide print recipes.md "$(cut -d '"' -f 2 <<<"$output")" | sed -n '/^cat >wrap.py/,/^END/p' | sh
+	python3 -c 'print("\u20ac" * 5000)' >long
+	printf '\xff\0\n' | cat long - | python3 wrap.py | sc-log append -q --create --wrap v
+	sc-log read --payload -n 1 v | jq -r '.[]' | cmp - long
+	[[ $(sc-log tail -n 1 v) == *'"/wA="}]' ]]
+	python3 wrap.py <printed | sc-log append --create --wrap u
+	diff - <(sc-log read --payload u) <<-'END'
+		{"id":9007199254740993,"p":0.10}
+		{"$text": "{"}
+		{"$text": "  port: 80"}
+		{"$text": "}"}
+		{"$text": "later"}
+	END
+}

@@ -1,0 +1,17 @@
+#!/usr/bin/env bats
+# Random queries have the same answers from every form of a log; see tests/queries. SC_QUERY_SEEDS=1-50 runs more.
+
+load ../../lib/common
+load ../../interop/s3mock
+
+setup() {
+	sc_setup
+	export TMPDIR=$PWD
+}
+
+teardown() { sc_teardown; }
+
+@test "journals, segments, tables, archives and a pipe agree with Python in three time zones" {
+	s3_mock
+	"$SC_TESTS/queries/run" "${SC_QUERY_SEEDS:-1}" --s3 s3://bucket
+}
