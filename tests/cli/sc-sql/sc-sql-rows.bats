@@ -31,6 +31,13 @@ refused() { # QUERY WORDS
 	prints want sc-log read copy
 }
 
+@test "a writer stores the messages of a result with offsets, without an option" {
+	sc-log read t --payload >want
+	rows 'SELECT sc_offset, msg FROM log ORDER BY 1' | sc-log append -q --create copy
+	prints want sc-log read copy --payload
+	rows "SELECT format('[null,{},1]', epoch_us(sc_time)) FROM log" | { run -64 sc-log append --create import; }
+}
+
 @test "a filtered result resumes with --source, and a bare one has no offsets" {
 	sc-log create copy
 	for to in 4 5; do
