@@ -69,3 +69,18 @@ load healthy-jobs
 	message='n < 20 ? "{\"n\":" n ",\"fee\":null}" : "{\"n\":" n ",\"fee\":1,\"late\":true}"' \
 		replay 'sc-log read data/t -p | sc-sql - "SELECT max(n) n, count(fee) fees FROM log"' 'jq -sc "{n: length, fees: map(.fee | values) | length}" rows'
 }
+
+@test "a period is given in winter time in winter, and in summer where that is the local time" {
+	store=dated replay 'sc-log read data/t -p --since "2024-01-15 09:30 EST" --until "2024-06-30 20:05 EDT"
+		TZ=America/Phoenix sc-log read data/t -p --since "2024-06-30 17:05 MST"' 'cat rows'
+}
+
+@test "without tzdata, a period is relative, has an offset, or is local time in UTC" {
+	mkdir none
+	store=dated replay 'export TZDIR=$PWD/none; sc-log read data/t -p --since "2024-06-30 20:05 -04:00" --until 1h
+		TZ=Etc/UTC sc-log read data/t -p --until "2024-07-01 00:05"' 'tail -n +5 rows; head -n 4 rows'
+}
+
+@test "a period begins just after the hour that occurs twice" {
+	store=dated replay 'sc-log read data/t -p --since "2023-11-05 02:00"' 'cat rows'
+}
