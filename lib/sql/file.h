@@ -15,6 +15,7 @@ struct sc_sql_file {
 	int fd; /* the operand, or an unlinked file with its latest conversion */
 	bool copied; /* it is the latter */
 	bool piped, at_end;
+	bool has_messages; /* a program of sc prints them, so no line has an offset */
 	struct sc_bytes unread; /* by the current filter; between filters, the start of the content */
 	struct sc_db_text select;
 };

@@ -9,6 +9,7 @@
 #include <zlib.h>
 #include <zstd.h>
 
+#include "cli/pipe_form.h"
 #include "sql/file.h"
 
 #define CHUNK_BYTES (1u << 20)
@@ -157,18 +158,37 @@ int sc_sql_source_convert(struct sc_sql_file *f, const struct sc_encoding *encod
 	return rc;
 }
 
+/* A pipe shows its form only once its first line has come. */
+static int find_form_of_input(struct sc_sql_file *f, struct sc_err *err)
+{
+	struct pollfd input = { .fd = STDIN_FILENO, .events = POLLIN };
+	int rc;
+
+	while ((rc = sc_sql_cancelled(f->sql, err)) == 0 && poll(&input, 1, -1) < 0)
+		if (errno != EINTR)
+			return sc_err_sys(err, SC_E_IO, errno, "cannot read");
+	if (rc < 0)
+		return rc;
+	sc_pipe_form_before_read(STDIN_FILENO);
+	f->has_messages = sc_pipe_form_of_input() == SC_PIPE_FORM_MESSAGES;
+	return 0;
+}
+
 int sc_sql_source_open(struct sc_sql_file *f, struct sc_err *err)
 {
+	const bool is_stdin = strcmp(f->location, "-") == 0;
 	const struct sc_encoding *e;
 	int rc;
 
-	f->fd = strcmp(f->location, "-") ? open(f->location, O_RDONLY | O_CLOEXEC)
-					 : fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 3);
+	f->fd = is_stdin ? fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 3)
+			 : open(f->location, O_RDONLY | O_CLOEXEC);
 	if (f->fd < 0)
 		return sc_err_sys(err, errno == EACCES ? SC_E_NOAUTH : SC_E_IO, errno,
 				  "cannot open");
 	f->piped = lseek(f->fd, 0, SEEK_CUR) != 0;
-	rc = fill(f, err);
+	rc = is_stdin ? find_form_of_input(f, err) : 0;
+	if (rc == 0)
+		rc = fill(f, err);
 	while (rc == 0) {
 		e = sc_encoding_detect(sc_bytes_span(&f->unread));
 		if (!e || e->format == SC_ENCODING_PARQUET)

@@ -44,6 +44,19 @@ piped() {
 	[[ $output == '{"n":0,"o":null}' ]]
 }
 
+@test "messages that come straight from a reader keep their first element, also if they come late" {
+	printf '%s\n' '[17470,"hb"]' '[1700000000,{"temp":21}]' '{"a":1}' >messages
+	sc-log append -q --create --bare t <messages
+	sc-log read t --payload --to 2 | sc-sql - 'SELECT msg FROM log' | jq -r .msg | diff - <(head -n 2 messages)
+
+	sc-log create late
+	start query bash -c "sc-log read -f late --payload --count 3 | sc-sql - 'SELECT msg FROM log'"
+	wait_for compgen -G '.sc-spill-*'
+	sc-log append -q --bare late <messages
+	await query
+	jq -r .msg query.out | diff - messages
+}
+
 @test "only a reference to the column msg replaces the keys, and errors explain the columns" {
 	run -0 piped '{"a":"x","d":{"msg":1}}\n' "SELECT *, d.msg + 1 msg FROM log WHERE a <> 'no msg' -- msg"
 	[[ $output == '{"a":"x","d":{"msg":1},"msg":2}' ]]
