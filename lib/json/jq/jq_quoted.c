@@ -93,6 +93,12 @@ static int put_ordering(struct sc_bytes *out, const char *name, const char *prog
 			     name, name, name, name);
 }
 
+/* The input may be in the order of sort, or in that of unique, which is the order of text. */
+static const char search[] =
+	"def __sc_own(t): bsearch(t);"
+	"def bsearch($t): __sc_own($t) as $at|if $at<0 and . then [.[],$t]|__sc_keys else false end"
+	"|if . and (.[:-1]|.==sort) then .[-1] as $key|.[:-1]|__sc_own($key) else $at end;";
+
 /* Whether a string begins as "20\(.year)" does. libjq joins its parts with +, and that one has no tag. */
 static bool interpolates_after_digits(const char *program)
 {
@@ -136,6 +142,8 @@ int sc_jq_quoted_builtins(struct sc_bytes *out, const char *program)
 	if (rc == 0 && sc_jq_uses(program, "abs"))
 		rc = sc_bytes_puts(out, "def abs: __sc_unquote|if type!=\"number\" then fabs"
 					" elif .<0 then -. else . end;");
+	if (rc == 0 && sc_jq_uses(program, "bsearch"))
+		rc = sc_bytes_puts(out, search);
 	for (size_t i = 0; rc == 0 && i < SC_COUNT(orderings); i++)
 		rc = put_ordering(out, orderings[i], program);
 	return rc;

@@ -118,6 +118,16 @@ fails() {
 	END
 }
 
+@test "bsearch finds a quoted number after sort and after unique" {
+	gives <<-'END'
+		["10.5", "9.5", "100"] | sort | bsearch("9.5", "10.5", "100", "9", "20", "1000") => 0,1,2,-1,-3,-4
+		["10.5", "9.5", "100"] | unique | bsearch("10.5", "100", "9.5", "20") => 0,1,2,-3
+		["3.1", "3.10"] | bsearch("3.1", "3.10") => 0,1
+		[.long, "10000000000000001", "9"] | sort | bsearch("10000000000000001", "10000000000000000") => 2,-3
+		([1, 3] | bsearch(3, 2)), (["a", "c"] | bsearch("b")), ([] | bsearch("1")) => 1,-2,-2,-1
+	END
+}
+
 @test "a capture stores what it computes from quoted numbers" {
 	printf '%s\n' '{"p":"0.1","q":"3"}' '{"p":"N/A","q":"1"}' '{"p":"0.7","q":"3"}' >feed
 	sc-capture --source-cmd 'cat feed' --count 3 --log c --map 'select(.p > 0) | {value: (.p * .q)}'
