@@ -48,6 +48,7 @@ piped() {
 	printf '%s\n' '[17470,"hb"]' '[1700000000,{"temp":21}]' '{"a":1}' >messages
 	sc-log append -q --create --bare t <messages
 	sc-log read t --payload --to 2 | sc-sql - 'SELECT msg FROM log' | jq -r .msg | diff - <(head -n 2 messages)
+	[[ $(sc-log read t --payload --from 2 --to 2 | cat | sc-sql - 'SELECT temp FROM log') == '{"temp":21}' ]]
 
 	sc-log create late
 	start query bash -c "sc-log read -f late --payload --count 3 | sc-sql - 'SELECT msg FROM log'"
