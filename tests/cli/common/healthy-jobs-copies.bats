@@ -2,7 +2,7 @@
 # Ordinary jobs in which a program of sc feeds a writer without an option, and their look-alikes. healthy-jobs.bash explains the entries.
 # shellcheck disable=SC2016 # the jobs expand their own variables
 
-load ../lib/common
+load ../../lib/common
 load healthy-jobs
 
 # Each round begins with a message that looks like a reader's row.
