@@ -62,6 +62,20 @@ count_as_advised() { # FILES
 	done
 }
 
+@test "a period of the messages' own time is told to be one of append times, and is sent to --where" {
+	local source
+
+	printf '{"time":"2021-04-17T16:43:%sZ"}\n' 44 45 50 | sc-log append -q --create imported
+	sc-seal -q imported --archive backup
+	for source in imported backup/imported; do
+		run -0 --separate-stderr sc-catchup "$source" --since 2021-04-17T16:43:45Z --until 2021-04-17T16:43:50Z
+		[[ -z $output && $stderr == *'range of append times'*'a time in the messages, use --where' ]]
+		run -0 sc-catchup "$source" --where '.time >= "2021-04-17T16:43:45" and .time < "2021-04-17T16:43:50"'
+		[[ $output == '[2,{"time":"2021-04-17T16:43:45Z"}]' ]]
+	done
+	[[ $(sc-catchup imported --from 4 2>&1) == *'no rows in that range; it holds 1 to 3' ]]
+}
+
 @test "a plain tail names the archive only if it is short of rows" {
 	archive_all
 	[[ $(at_terminal 'sc-log tail m') =~ add\ (-n\ [0-9]+) ]]
