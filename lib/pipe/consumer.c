@@ -125,12 +125,20 @@ bool sc_consumer_allows_earliest(const struct sc_consumer_options *o)
 	return !o->start || !strcmp(o->start, "earliest");
 }
 
+#define POSITIONS "specify earliest, latest or an offset"
+
 int sc_consumer_start(const char *start, uint64_t *ret_offset, struct sc_err *err)
 {
+	uint64_t count;
+
 	if (!strcmp(start, "latest"))
 		return 1;
 	if (sc_u64_parse(sc_span_str(strcmp(start, "earliest") ? start : "0"), ret_offset))
 		return 0;
 	sc_err_set(err, SC_E_USAGE, "cannot use --start", "'%.60s' is not a position", start);
-	return sc_err_next(err, "specify earliest, latest or an offset");
+	/* Only advice: -1 is the earliest row in Durable Streams, and the end in Kafka. */
+	if (start[0] == '-' && sc_u64_parse(sc_span_str(start + 1), &count))
+		return sc_err_next(err, POSITIONS "; to count from the end, use --last %s",
+				   start + 1);
+	return sc_err_next(err, POSITIONS);
 }

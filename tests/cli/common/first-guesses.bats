@@ -93,6 +93,18 @@ count_as_advised() { # FILES
 	[[ $output == *"see 'sc-sub -h'" && $(sc-sub -h) == *--exec-rows* ]]
 }
 
+@test "a negative --start is sent to --last" {
+	local reader
+
+	serve server m
+	for reader in 'sc-log read m' 'sc-catchup m' "sc-sub $url/m --until-end"; do
+		# shellcheck disable=SC2086 # a command with its options
+		run -64 $reader --start -1
+		[[ $output == *'specify earliest, latest or an offset; to count from the end, use --last 1' ]]
+		[[ $($reader --last 1) == '[2,{"p":99,"text":"ok"}]' ]]
+	done
+}
+
 @test "the check of an archive names verify" {
 	archive_all
 	run ! sc-log check backup/m
