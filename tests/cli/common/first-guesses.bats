@@ -87,10 +87,38 @@ count_as_advised() { # FILES
 @test "a wrong option or operand is sent to the short help, which has the answer" {
 	run -64 sc-sql m --csv 'FROM log'
 	[[ $output == *"see 'sc-sql -h'" && $(sc-sql -h) == *--format*sc_time* ]]
-	run -64 sc-log restore backup/m new/m
+	run -64 sc-log restore new/m backup
 	[[ $output == *"see 'sc-log restore -h'" && $(sc-log restore -h) == *--archive* ]]
 	run -64 sc-sub --batch 10
 	[[ $output == *"see 'sc-sub -h'" && $(sc-sub -h) == *--exec-rows* ]]
+}
+
+@test "restore accepts an archive before the log, as cp would" {
+	sc-log read m >want
+	archive_all
+	sc-log restore -q backup/m drill --copy
+	sc-log restore -q "file://$PWD/backup/m" by-url/m
+	sc-log restore -q backup/m new/m
+	for log in drill by-url/m new/m; do
+		sc-log read "$log" >got
+		same want got
+	done
+	sc-seal -q new/m --archive backup
+}
+
+@test "restore refuses two operands that are not an archive and a new log" {
+	sc-log read m >want
+	archive_all
+	cp -a backup second
+	for operands in 'other/m backup/m' 'm other/m' 'backup/m other/m --archive second' 'backup/m other/m --backup m' \
+		'backup/m other --all' 'backup/m second/m' 'backup/m m'; do
+		# shellcheck disable=SC2086 # operands and options
+		run ! sc-log restore $operands
+		[[ ! -e other ]]
+	done
+	diff -r backup second
+	sc-log read m >got
+	same want got
 }
 
 @test "a negative --start is sent to --last" {
