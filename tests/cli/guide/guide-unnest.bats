@@ -116,6 +116,14 @@ recorded() { # FEED
 	[[ $(replay --since 2024-01-01T00:05:00Z) == '02:00 09:20 09' ]]
 }
 
+@test "candles order quoted prices by value" {
+	printf '{"timestamp":"2024-01-01T00:%sZ","symbol":"S","price":"%s"}\n' 00:10 99.5 00:20 101.5 01:10 100 |
+		sc-log append -q --create data/ticks
+	sc-log create data/candles
+	bash -eo pipefail -c 'source candles.sh; candles' >stored
+	[[ $(jq -c '.[1] | [.low, .high]' stored) == '[99.5,101.5]' ]]
+}
+
 @test "flattening" {
 	generate >input
 	check_flatten

@@ -171,7 +171,7 @@ heartbeats() { grep -c 'GET /trades .* 200' monitor.err; }
 	guide print recipes.md "$heading" 2 | sh -e
 	prints <(head -n 1 lines) sc-log read data/app --payload --count 1
 	guide print recipes.md "$heading" 3 | sh -e >text
-	prints <(tail -n +2 lines) tail -n +2 text
+	same lines text
 }
 
 @test "the journal recipe's condition finds a message with and without a colour code" {
