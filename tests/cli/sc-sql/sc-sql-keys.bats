@@ -86,10 +86,79 @@ load sql
 	gives 3 t 'SELECT count(*) FROM (SELECT * EXCLUDE (id) FROM log)'
 }
 
-@test "a key whose name has another meaning works with its view's name, or with --infer" {
-	add '{"id":1,"user":"ann"}'
-	printf 'id\n1\n7\n' >f.csv
-	gives ann t 'SELECT log.user FROM log'
-	gives 1 t f=f.csv 'FROM f WHERE id IN (SELECT log.id FROM log)'
-	gives 1 t f=f.csv --infer 'FROM f WHERE id IN (SELECT id FROM log)'
+add_users() {
+	add '{"id":1,"user":"ann","log":"a","day":"x","interval":1,"partition":0,"who":{"id":1},"localtime":"noon"}'
+	printf 'id,n\n1,1\n7,1\n' >f.csv
+}
+
+@test "the key user is not DuckDB's function" {
+	add_users
+	gives ann t 'SELECT user FROM log'
+	gives 1 t "SELECT count(*) FROM log WHERE USER = 'ann'"
+	gives ann,1 t 'SELECT "user", count(*) FROM log GROUP BY user'
+	gives ann t "WITH x AS (FROM query_table('log')) SELECT user FROM x"
+	[[ $(sc-sql t 'PIVOT log ON user USING count(*) GROUP BY litelink_offset') == *'"ann":1}' ]]
+	gives noon t 'SELECT localtime FROM log'
+}
+
+@test "the name user is refused like any other where it is no column" {
+	add_users
+	refuses 'add --infer' t 'SELECT user, msg FROM log'
+	refuses 'add --infer' t 'SELECT 1; SELECT user FROM log'
+	refuses 'column "user" not found' f.csv 'SELECT user FROM log'
+	gives ann t "SELECT msg->>'user' AS user FROM log WHERE user = 'ann' GROUP BY user ORDER BY user"
+	seq 1500 | sed 's/.*/{"n":&}/' | sc-log append -q t
+	refuses 'add --infer' t 'SELECT max(user) FROM log'
+	gives ann t --infer 'SELECT max(user) FROM log'
+}
+
+@test "a key in a subquery is not the outer query's column" {
+	add_users
+	gives 1,1 t f=f.csv 'FROM f WHERE id IN (SELECT id FROM log)'
+	gives 1,1 t f=f.csv 'FROM f WHERE id IN (SELECT log.id FROM log)'
+	gives 7,1 t f=f.csv 'FROM f WHERE NOT EXISTS (FROM log WHERE id = f.id)'
+	gives 1,1 t f=f.csv 'FROM f x WHERE id IN (SELECT x.id FROM log x)'
+	gives 1 t 'WITH x AS (FROM log) FROM (VALUES (1), (7)) v(id) WHERE id IN (SELECT id FROM x)'
+	gives '5 id,n 1,1' t f=f.csv 'SELECT 5; FROM f WHERE id IN (SELECT id FROM log)'
+	printf '{"who":{"id":%d}}\n' 1 7 >f.jsonl
+	gives 1 t f=f.jsonl 'SELECT who.id FROM f WHERE who.id IN (SELECT who.id FROM log)'
+}
+
+@test "a key is not the row of a table with its name" {
+	add_users
+	gives a t 'SELECT log FROM log'
+	gives x t 'SELECT day FROM log day'
+}
+
+@test "a key that a joined table also has is ambiguous" {
+	add_users
+	refuses 'Ambiguous' t f=f.csv 'SELECT count(*) FROM f JOIN log ON f.id = id'
+	refuses 'Ambiguous' t 'WITH x AS (FROM range(9) r(id)) SELECT count(*) FROM log, x WHERE x.id = id'
+	refuses 'Ambiguous' t 'WITH x AS (SELECT 7 AS id) SELECT count(*) FROM x, log WHERE x.id = id'
+	gives 1 t f=f.csv 'SELECT count(*) FROM f JOIN log ON f.id = log.id'
+	gives '1 7' t f=f.csv 'SELECT f.id FROM f JOIN log ON n = sc_offset ORDER BY 1'
+}
+
+@test "a key with another meaning is refused beside msg or a pipe" {
+	add_users
+	refuses "msg->>'id'" t f=f.csv "FROM f WHERE id IN (SELECT id FROM log WHERE msg LIKE '%ann%')"
+	gives 1,1 t f=f.csv "FROM f WHERE id IN (SELECT (msg->>'id')::INT FROM log WHERE msg LIKE '%ann%')"
+	refuses 'add --infer' t f=<(cat f.csv) 'FROM f WHERE id IN (SELECT id FROM log)'
+	gives 1,1 t f=<(cat f.csv) --infer 'FROM f WHERE id IN (SELECT id FROM log)'
+	gives 2 t f=<(cat f.csv) 'SELECT count(f.id) FROM f JOIN log ON n = sc_offset'
+}
+
+@test "an alias, a keyword or another table's column that is spelled like a key keeps msg" {
+	add_users
+	local query
+	for query in 'FROM (FROM log WHERE sc_time > now() - INTERVAL 1 DAY)' \
+		'FROM (FROM log WHERE extract(day FROM sc_time) > 0)' \
+		'FROM (SELECT *, count(*) OVER (PARTITION BY sc_offset) FROM log)' \
+		'FROM (SELECT *, sc_offset AS id, id + 1 FROM log WHERE id > 0 ORDER BY id)' \
+		'FROM (FROM log WHERE log.sc_offset = 1)' \
+		'FROM log WHERE sc_offset IN (SELECT id FROM f)' \
+		"FROM log WHERE EXISTS (FROM f WHERE id = (msg->>'id')::INT)"; do
+		[[ $(sc-sql t f=f.csv "$query") == *'"msg":'* ]]
+	done
+	gives 1,1 t f=f.csv "FROM f WHERE EXISTS (FROM log WHERE (msg->>'id')::INT = id)"
 }
