@@ -70,6 +70,7 @@ static bool may_name_key(const struct sc_sql_view *view, struct sc_span message)
 static bool can_run_again(const struct sc_sql *sql)
 {
 	const struct sc_sql_options *o = sql->options;
+	const bool may_write = o->allowed.count || sc_sql_has_name(sql->script, SC_SPAN("COPY"));
 	struct stat st;
 
 	for (const struct sc_sql_input *in = o->inputs; in < o->inputs + o->input_count; in++)
@@ -77,8 +78,7 @@ static bool can_run_again(const struct sc_sql *sql)
 				    !S_ISREG(st.st_mode)))
 			return false;
 	return !sql->printed && !sql->printed_earlier &&
-	       (!o->allowed.count || !sql->statement ||
-		sql->statement == sc_sql_token(sql->script).start);
+	       (!may_write || !sql->statement || sql->statement == sc_sql_token(sql->script).start);
 }
 
 static bool lacks_schema(const struct sc_sql_view *view)

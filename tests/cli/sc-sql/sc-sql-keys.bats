@@ -63,6 +63,13 @@ load sql
 	[[ $(<out/top.csv) == $'id\n3' ]]
 }
 
+@test "a COPY to a pipe, which needs no --allow-dir, is not repeated" {
+	add_trades
+	refuses 'add --infer' t "COPY (SELECT 7 n) TO '/dev/fd/1'; SELECT p FROM log"
+	[[ ${lines[*]} == 'n 7' ]]
+	gives 3 t "COPY (SELECT max(id) id FROM log) TO '/dev/fd/1'"
+}
+
 @test "a warning is not repeated" {
 	add_trades
 	printf 'id,x\n1,0.12345678901234567890123\n' >long.csv
