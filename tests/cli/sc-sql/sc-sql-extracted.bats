@@ -19,6 +19,18 @@ load sql
 	gives 1 t "SELECT count(*) FROM log WHERE (msg->>'p')::DOUBLE > '100'"
 }
 
+@test "a cast to JSON, or a position after a star, does not hide an extraction" {
+	add_trades
+	refuses "(msg::JSON->>'p')::DOUBLE" t "SELECT max(msg::JSON->>'p') FROM log"
+	gives 101.25 t "SELECT max((msg::JSON->>'p')::DOUBLE) FROM log"
+	local x="WITH x AS (SELECT msg->>'at' t, msg->>'p' p FROM log)"
+	for key in 2 ALL; do
+		refuses "(msg->>'p')::DOUBLE" t "$x SELECT * FROM x ORDER BY $key DESC"
+	done
+	gives 2024-01-02T08:00:00Z,9.75 t "$x SELECT * FROM x ORDER BY 1 DESC LIMIT 1"
+	gives 101.25 t "WITH x AS (SELECT (msg->>'p')::DOUBLE p FROM log) SELECT * FROM x ORDER BY 1 DESC LIMIT 1"
+}
+
 @test "the error shows the user's arrow" {
 	add_trades
 	refuses "(msg->'n')::DOUBLE" t "SELECT max(msg->'n') FROM log"
