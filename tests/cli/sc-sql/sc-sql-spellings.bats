@@ -8,6 +8,7 @@ load sql
 @test "ordering a field does not merge its groups or matches" {
 	add_trades
 	for query in 'SELECT v, count(*) FROM log GROUP BY v ORDER BY v' 'SELECT v, count(*) FROM log GROUP BY ALL ORDER BY 1' \
+		"SELECT CASE v WHEN '3.10' THEN 1 END FROM log ORDER BY v" "FROM log WHERE v IS DISTINCT FROM '3.10' ORDER BY v" \
 		'SELECT DISTINCT v FROM log ORDER BY v' 'SELECT count(DISTINCT v), max(v) FROM log' \
 		"SELECT v FROM log WHERE v IN ('3.10') ORDER BY v" "SELECT v FROM log WHERE v = '3.10' ORDER BY v"; do
 		refuses 'in two spellings' t --infer "$query"
