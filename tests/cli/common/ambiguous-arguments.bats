@@ -36,8 +36,6 @@ teardown() { sc_teardown; }
 	[[ $(sc-catchup disk1/t | wc -l) -eq 3 ]]
 }
 
-}
-
 @test "a ~ that no shell has expanded is refused in options, option files and operands" {
 	refused() {
 		run -64 "$@" </dev/null
