@@ -545,6 +545,7 @@ async def briefly_omitted_message_is_recorded_late(run: Run) -> None:
 
 @scenario("ws", "sse")
 async def outage_is_marked_as_resumed(run: Run, protocol: str) -> None:
+    """The feed never replays, so an event id is not enough. With --resume, the user has stated that it does."""
     run.feed.protocol = protocol
     if protocol == "sse":
         run.feed.deliver = lambda peer, message: peer.send(message + b"\nid: %d" % len(run.feed.sent))
@@ -553,7 +554,7 @@ async def outage_is_marked_as_resumed(run: Run, protocol: str) -> None:
         run.start("--resume=.n", "--send={cursor}")
     await lose_all(run, 1, Peer.cut)
     await run.stop()
-    assert (await run.check_covered())[-1]["resumed"]
+    assert (await run.check_covered())[-1].get("resumed", False) == (protocol == "ws")
 
 
 sys.exit(asyncio.run(main()))
