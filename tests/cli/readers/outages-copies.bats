@@ -103,7 +103,7 @@ stored() { # LOG TEXT: each outage as OFFSET:ENDED_MINUTE
 	outage 1 2 >in
 	run -64 --separate-stderr sc-log append --create t <in
 	[[ -z $output && $stderr == *'a line of --outages'*--bare* ]]
-	run -0 --separate-stderr sc-log append --bare t <in
+	run -0 --separate-stderr sc-log append --create --bare t <in
 	[[ $output == "[1,$(<in)]" && -z $stderr ]]
 	sc-log read t | copy --mirror m
 	stored m ''
