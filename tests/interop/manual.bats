@@ -78,7 +78,7 @@ program_works() { examples_work "$1" "$SC_ROOT/man/$1.1"; }
 @test "the other pages" { examples_work "$SC_ROOT"/man/*.[357]; }
 
 @test "an example that fails, warns or stops early is noticed" {
-	for example in "sc-sql data/trades 'SELECT max(price) FROM log'" 'sc-serve missing' 'sc-capture --insecure wss://ws.example --count 1'; do
+	for example in "sc-sql data/trades 'SELECT max(misspelt) FROM log'" 'sc-serve missing' 'sc-capture --insecure wss://ws.example --count 1'; do
 		echo ".Dl $example" >page
 		run -1 examples_work ./page
 		[[ $output == *$'\nsc-'*': '* ]]
