@@ -1,4 +1,4 @@
-"""The CPU time of a copy by a reader with a cursor, against a release whose cursor did not wait for the writer (rows of bench.py)."""
+"""The CPU time of a copy by a reader with a cursor, against a release that did not wait for the writer (rows of bench.py)."""
 
 import os
 import shlex

@@ -2,7 +2,8 @@
 
 Usage: writer_kills.py KILLS append|sc-serve|sc-streams
 
-The logs src and copy exist and are empty. Each victim is killed KILLS times, while the readers and the writer's options take turns.
+The logs src and copy exist and are empty.
+Each victim is killed KILLS times, while the readers and the writer's options take turns.
 """
 
 import contextlib
