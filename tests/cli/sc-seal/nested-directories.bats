@@ -126,6 +126,18 @@ restores_nested() {
 	[[ "$(cat seal.err)" == '' ]]
 }
 
+@test "sc-seal waits for a log that is being created, but fails on one whose creation has ended halfway" {
+	mv data/binance/trades data/new
+	mv data/new/log{,.copy}.json .
+	run -66 sc-seal data --archive backup
+
+	start creator flock data/new sh -c 'touch locked; until grep -qs EAGAIN calls; do sleep 0.02; done; mv log*.json data/new'
+	wait_for test -e locked
+	ASAN_OPTIONS=detect_leaks=0 run -0 strace -f -o calls -e trace=flock sc-seal data --archive backup
+	[[ -z $output ]]
+	has_rows backup/new 4
+}
+
 @test "a file server's snapshots are ignored, but a log with such a name is sealed" {
 	mv data/binance 'data/#recycle'
 	mkdir -p data/share/@Snapshot data/orders/#snapshot
