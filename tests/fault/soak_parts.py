@@ -3,6 +3,7 @@
 import json
 import os
 import re
+import select
 import signal
 import subprocess
 import time
@@ -357,6 +358,16 @@ class Cursor(Reader):
               "and has a cursor that holds", noted)
         first = int(noted) + 1 if noted else None if self.stream.retains else 1
         self.launch(*self.whence(("--start", "earliest")), "--cursor", self.cursor, first=first)
+
+    def step(self):
+        """It writes a page only when the last one was read. With one for each turn, it would starve beside readers that get megabytes."""
+        end = time.monotonic() + 0.05
+        self.out.step()
+        while self.is_behind() and time.monotonic() < end and select.select([self.out.fd], [], [], 0.01)[0]:
+            self.out.step()
+
+    def is_behind(self):
+        return self.out.open and (self.out.next or 0) <= self.stream.truth.last
 
     def noted(self):
         try:
