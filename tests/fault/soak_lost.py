@@ -20,13 +20,17 @@ JUMP = 1 << 20
 SHIPPED = re.compile(r"shipped (?:row|rows \d+ to) (\d+) to the archive")
 GONE = re.compile(r"its directory no longer exists|cannot open log [^:]*: No such file|is not finished|replaced by another log|no such log|"
                   r"there is no log\.json")
-TORN = re.compile(r"is missing|damaged or missing|journal': No such file|it has no journal|the journals end at")
+TORN = re.compile(r"is missing|damaged or missing|missing or damaged|journal': No such file|it has no journal|the journals end at")
 # Once rm has removed the index, a reader rebuilds it, and a file or directory that it has just listed can be the next to go.
 VANISHED = re.compile(r"cannot open [a-z ]+ '[^']*': No such file")
+# What the server tells a subscriber that is behind, if rm has taken rows that were never shipped.
+LOST = re.compile(r"(is|are) lost: the server cannot read")
 
 
 def told_well(loss, status, words):
-    """66 and why; or 65 where rm was at work: what went before log.json did is missing in a log that is still there."""
+    """66 and why; or 65 or 79 where rm was at work: what went before log.json did is missing in a log that is still there."""
+    if status == 79 and loss.removed and LOST.search(words):
+        return True
     if status == 66 and loss.removed and VANISHED.search(words):
         return True
     return (status == 66 and GONE.search(words)) or (status == 65 and loss.removed and TORN.search(words))
