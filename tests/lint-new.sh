@@ -40,7 +40,7 @@ was_analyzed() { # FILE
 tidy() { # FILES_PER_PROCESS [OPTION]... <FILES
 	local flags
 
-	read -ra flags <<<"-std=gnu11 -D_GNU_SOURCE -DSC_VERSION=\"0\" -Ilib -fno-caret-diagnostics ${SC_LINT_WARNINGS-}"
+	read -ra flags <<<"-std=gnu2x -D_GNU_SOURCE -DSC_VERSION=\"0\" -Ilib -fno-caret-diagnostics ${SC_LINT_WARNINGS-}"
 	flags+=(-Wno-unused-function -Wno-unused-const-variable) # a header does not use what it defines
 	# The analyzer's default budget for a function is nine times larger, and takes too long.
 	flags+=(-Xclang -analyzer-config -Xclang max-nodes=25000)

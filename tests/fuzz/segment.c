@@ -44,7 +44,7 @@ static struct sc_segment *open_it(struct memory *memory)
 static void walk(struct sc_segment *s, size_t max)
 {
 	const struct sc_segment_info *info = sc_segment_info(s);
-	uint64_t rows = 0, next = 0, last = 0;
+	uint64_t rows = 0, last = 0;
 	int64_t us = INT64_MIN;
 	struct sc_run run;
 	int rc;
@@ -63,7 +63,6 @@ static void walk(struct sc_segment *s, size_t max)
 		last = run.last;
 		us = run.appended_us;
 		rows += run.rows;
-		next++;
 	}
 	if (rc == 0 && (rows != info->rows || last != info->last))
 		abort();

@@ -98,7 +98,7 @@ TEST(stalled)
 	end();
 }
 
-TEST(unreachable)
+TEST(unreachable_archive)
 {
 	struct sc_stream_settings settings = { .wire = 1 };
 	struct sc_refusal refusal;

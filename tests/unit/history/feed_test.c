@@ -202,7 +202,7 @@ TEST(stalled)
 }
 
 /* An archive that cannot be opened is asked once for all who wait for it. */
-TAGGED_TEST(unreachable, "long, asan:release")
+TAGGED_TEST(unreachable_archive, "long, asan:release")
 {
 	static struct eater e[40];
 
