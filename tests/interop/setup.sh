@@ -140,7 +140,7 @@ lay_durable() {
 	lay_node durable "$here/durable/package.json"
 	node=$(command -v node)
 	if ! "$node" -e 'const [a, b] = process.versions.node.split("."); process.exit(a > 20 || (a == 20 && b >= 19) ? 0 : 1)'; then
-		conda_env durable/nodejs nodejs=22.22.3
+		conda_env durable/nodejs nodejs=26.10.0
 		node=$out/durable/nodejs/bin/node
 	fi
 	mkdir "$out/durable/bin"
