@@ -28,7 +28,8 @@ build_last_package() {
 		git -C "$SC_ROOT" archive "$commit" | tar -x --one-top-level=last-source
 		mkdir -p last-source/build/lib
 		cp -r "$SC_BUILD/lib/sc" last-source/build/lib/ # to avoid downloading DuckDB and SlateDB again
-		quietly make -C last-source OUT="$PWD/last-source/build" deb
+		# That release's rules would find the libraries of a locally installed GCC before Debian's.
+		LD_LIBRARY_PATH=/usr/lib/$(dpkg-architecture -qDEB_HOST_MULTIARCH) quietly make -C last-source OUT="$PWD/last-source/build" deb
 		mv last-source/build/sc_*.deb "$cache"
 	fi
 	cp "$cache" last.deb
