@@ -9,7 +9,6 @@ Each run gets the next part of the file INPUT, appended to LOG. The stages after
 import contextlib
 import os
 import random
-import select
 import signal
 import subprocess
 import sys
@@ -33,17 +32,28 @@ def find_stages(shell, stages):
     return found
 
 
+def is_running(pid):
+    """A process whose first thread is a zombie holds its files until the other threads have ended."""
+    try:
+        status = Path(f"/proc/{pid}/status").read_text()
+    except (FileNotFoundError, ProcessLookupError):
+        return False
+    return "\nState:\tZ" not in status or "\nThreads:\t1\n" not in status
+
+
 def run_and_kill(command, stages, victim, feed):
     with subprocess.Popen(["bash", "-c", command], start_new_session=True) as shell:
         try:
             pids = find_stages(shell, stages)
-            last = os.pidfd_open(pids[stages[-1]])
+            last = pids[stages[-1]]
             feed()
             time.sleep(random.choice((0, 0.002, 0.01, 0.04)) * random.random())
-            assert not select.select([last], [], [], 0)[0], "the pipeline has ended by itself"
+            assert is_running(last), "the pipeline has ended by itself"
             os.kill(pids[victim], signal.SIGKILL)
-            assert select.select([last], [], [], LIMIT_S)[0], f"the pipeline outlives {victim}"
-            os.close(last)
+            deadline = time.monotonic() + LIMIT_S
+            while is_running(last):
+                assert time.monotonic() < deadline, f"the pipeline outlives {victim}"
+                time.sleep(0.001)
         finally:
             with contextlib.suppress(ProcessLookupError):
                 os.killpg(shell.pid, signal.SIGKILL)

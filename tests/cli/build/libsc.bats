@@ -16,7 +16,8 @@ setup() {
 	fi
 	examples=$SC_ROOT/examples/c
 	strict=(-pedantic -Wall -Wextra -Werror)
-	read -ra shared <<<"$(pkg-config --cflags --libs sc) -Wl,-rpath,$prefix/lib"
+	# With the old tag, which some linkers still write, this path would precede LD_LIBRARY_PATH.
+	read -ra shared <<<"$(pkg-config --cflags --libs sc) -Wl,--enable-new-dtags,-rpath,$prefix/lib"
 }
 
 teardown() { sc_teardown; }
