@@ -133,7 +133,7 @@ def check_cycles(defined, needed):
 def check_symbols(layers, objects):
     defined, needed = read_symbols(objects)
     for name, source in defined.items():
-        if not name.startswith(("sc_", "__asan", "__odr")):
+        if not name.startswith(("sc_", "__asan", "__lsan", "__odr")):
             yield f"{source} exports {name}"
     uses = {source: {defined[name]: name for name in names if name in defined} for source, names in needed.items()}
     for source in uses:

@@ -2,6 +2,7 @@
 #include "base/sys.h"
 
 #include <errno.h>
+#include <signal.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -22,6 +23,22 @@ enum call {
 	CALL_MALLOC,
 	CALLS
 };
+
+#if defined(SC_TEST_HOOKS) && defined(__SANITIZE_ADDRESS__)
+/*
+ * LeakSanitizer calls this before its check at exit. It then waits for a child, and if a signal
+ * interrupts that wait, it prints a false warning about ptrace. The check itself stays on.
+ */
+int __lsan_is_turned_off(void);
+int __lsan_is_turned_off(void)
+{
+	sigset_t all;
+
+	sigfillset(&all);
+	pthread_sigmask(SIG_BLOCK, &all, NULL);
+	return 0;
+}
+#endif
 
 #ifdef SC_TEST_HOOKS
 /* Failure injection: SC_FAULT=CALL:N[+]:ERRNO[,...]. Installed builds omit it. */
