@@ -1,12 +1,14 @@
 """Kills each stage of a pipeline many times, while the log that it follows grows.
 
-Usage: stage_kills.py KILLS LOG INPUT COMMAND STAGE...
+Usage: stage_kills.py KILLS LOG RESULT INPUT COMMAND STAGE...
 
 The shell COMMAND runs the pipeline. A STAGE is the start of a command line, and the last one is the pipeline's end.
 Each run gets the next part of the file INPUT, appended to LOG. The stages after the killed one read to their end.
+The middle run lasts until the log RESULT has a row, because on a slow machine all others may be killed before they store one.
 """
 
 import contextlib
+import json
 import os
 import random
 import signal
@@ -41,6 +43,13 @@ def is_running(pid):
     return "\nState:\tZ" not in status or "\nThreads:\t1\n" not in status
 
 
+def await_row(log):
+    deadline = time.monotonic() + LIMIT_S
+    while not json.loads(subprocess.check_output(["sc-log", "info", "--json", log]))["rows"]:
+        assert time.monotonic() < deadline, f"{log} gets no row"
+        time.sleep(0.01)
+
+
 def run_and_kill(command, stages, victim, feed):
     with subprocess.Popen(["bash", "-c", command], start_new_session=True) as shell:
         try:
@@ -59,7 +68,7 @@ def run_and_kill(command, stages, victim, feed):
                 os.killpg(shell.pid, signal.SIGKILL)
 
 
-def main(kills, log, path, command, *stages):
+def main(kills, log, result, path, command, *stages):
     lines = Path(path).read_bytes().splitlines(keepends=True)
     victims = list(stages) * int(kills)
     random.shuffle(victims)
@@ -68,6 +77,8 @@ def main(kills, log, path, command, *stages):
             def feed(i=i):
                 writer.stdin.writelines(lines[len(lines) * i // len(victims):len(lines) * (i + 1) // len(victims)])
                 writer.stdin.flush()
+                if i == len(victims) // 2:
+                    await_row(result)
 
             run_and_kill(command, stages, victim, feed)
     return writer.returncode

@@ -25,7 +25,7 @@ survives() {
 	sc-log create "$to"
 	id=$(sc-log info --json "$from" | jq -r .stream_id)
 	sed -i "s/id=.*stream_id)/id=$id/" "$job.sh" # saves two processes in each run
-	python3 -B "$SC_TESTS/lib/stage_kills.py" 50 "$from" input "source $job.sh; $job --follow >/dev/null" "${@:4}"
+	python3 -B "$SC_TESTS/lib/stage_kills.py" 50 "$from" "$to" input "source $job.sh; $job --follow >/dev/null" "${@:4}"
 	[[ $(sc-log info --json "$to" | jq .rows) -gt 0 ]]
 	bash -o pipefail -c "source $job.sh; $job" >/dev/null
 	sc-log read --times "$to" >interrupted
