@@ -79,6 +79,22 @@ END
 	answers raw <<<"SELECT max(msg->>'a'), max(MSG), max(m['x'].B) FROM log => [\"1\",2,4]"
 }
 
+@test "the type of a key that resembles a built-in column does not affect that column" {
+	local log
+
+	printf '%s\n' '{"a":1,"Litelink_Offset":"9","Streamcast_TS":"9"}' '{"a":2,"Litelink_Offset":[1],"Streamcast_TS":[1]}' >rows
+	sc-log append -q --create raw <rows
+	sc-log append -q --create --evolve evolved <rows
+	for log in raw evolved; do
+		answers "$log" <<'END'
+SELECT a FROM log ORDER BY litelink_offset DESC => [2] [1]
+SELECT a FROM log ORDER BY LITELINK_OFFSET DESC => [2] [1]
+SELECT a FROM log ORDER BY streamcast_ts, sc_offset => [1] [2]
+END
+		refused 'compare as JSON text' "$log" 'SELECT a FROM log ORDER BY Litelink_Offset'
+	done
+}
+
 @test "the warning appears when a result has another name than the key" {
 	run -0 --separate-stderr sc-sql b 'SELECT t, "T" AS v, data.T AS w FROM log'
 	[[ -z $stderr ]]
