@@ -23,6 +23,7 @@ import generate
 
 ZONES = ["UTC", "America/New_York", "Asia/Kathmandu"]
 ROWS, FILES = 160, 4
+DRAWS_MAX = 200
 SEPARATOR = '{"end_of_result":1}\n'
 
 
@@ -82,7 +83,9 @@ def check(seed, count, s3):
             ask(form, queries, zone, piped)
         if s3:  # one at a time, so that no query has the files of another
             downloads += [ask([f"{s3}/remote"], [query], zone, piped) for query in queries]
-    assert not s3 or any(0 < files < FILES for files in downloads), f"no query skipped a file: {downloads}"
+    while s3 and not any(0 < files < FILES for files in downloads):  # a few queries may all need every file
+        assert len(downloads) < DRAWS_MAX, f"no query skipped a file: {downloads}"
+        downloads.append(ask([f"{s3}/remote"], [generate.Queries(rng, table, zone).query()], zone, piped))
 
 
 def main():
