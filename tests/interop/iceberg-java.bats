@@ -15,9 +15,9 @@ setup() {
 
 teardown() { sc_teardown; }
 
-# Hadoop warns on every machine that lacks its optional native library.
+# Hadoop warns on every machine that lacks its optional native library, and Java 25 warns of the attempt to load it.
 java_rows() {
-	java -Dorg.slf4j.simpleLogger.defaultLogLevel=warn \
+	java --enable-native-access=ALL-UNNAMED -Dorg.slf4j.simpleLogger.defaultLogLevel=warn \
 		-Dorg.slf4j.simpleLogger.log.org.apache.hadoop.util.NativeCodeLoader=error \
 		-cp "${SC_INTEROP:-$SC_TESTS/../build/interop}/java/*" "$SC_TESTS/interop/java/ReadTable.java" "$@"
 }
