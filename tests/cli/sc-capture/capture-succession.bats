@@ -11,8 +11,8 @@ setup() { sc_setup; }
 teardown() { sc_teardown; }
 
 rounds=${SC_ROUNDS:-4}
-# It is slow to end, since it has to be killed.
-counter='trap "" TERM; echo $((${SC_CURSOR:-0} + 1)); exec sleep 600'
+# It is slow to end, since it has to be killed. It does not outlast a capture that the teardown kills.
+counter='trap "" TERM; echo $((${SC_CURSOR:-0} + 1)); exec tail --pid=$PPID -f /dev/null'
 counting=(sc-capture --source-cmd "$counter" --resume . --log t)
 
 holds() { [[ $(sc-log read "$BATS_TEST_TMPDIR/t" --payload | xargs) == "$(seq "$1" | xargs)" ]]; }
