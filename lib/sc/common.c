@@ -17,6 +17,8 @@ static enum sc_error_code public_code(const struct sc_err *err)
 		return SC_ERROR_MEMORY;
 	case EINTR:
 		return SC_ERROR_INTERRUPTED;
+	default:
+		break;
 	}
 	switch (err->code) {
 	case SC_E_USAGE:

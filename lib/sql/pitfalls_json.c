@@ -185,7 +185,7 @@ void sc_pitfall_check_json(struct check *c, const struct finding *f)
 		   is_mixed ? "has mixed types, so it is" : "is",
 		   is_indexed ? "" : ", whose strings have quotes");
 	advice = json_advice(c, f, needs_numbers || f->value.json_end || holds_numbers(seen),
-			     is_mixed);
+			     is_mixed ? 1 : 0);
 	former = old ? former_type(old, buffer) : NULL;
 	if (former)
 		sc_err_next(&warning, "use %s, or TRY_CAST(%.*s AS %s%s) for its former type",
