@@ -9,7 +9,6 @@ import time
 from peer_programs import ROOT, why_missing
 
 INTEROP = os.environ.get("SC_INTEROP", os.path.join(ROOT, "build", "interop"))
-NODE = os.path.join(INTEROP, "durable", "bin", "node")
 REFERENCE = os.path.join(INTEROP, "durable", "reference.mjs")
 NAME = "reference server, file store"
 
@@ -28,7 +27,7 @@ class Server:
         if side == "ours":
             args = [b.prog("sc-streams"), self.data, "--listen", "127.0.0.1:0", "--ready-fd", str(give), "--long-poll", "30s"]
         else:
-            args = [NODE, REFERENCE, self.data, "0", str(give), "30000"]
+            args = ["node", REFERENCE, self.data, "0", str(give), "30000"]
         self.child = b.spawn(args, pass_fds=(give,), stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         os.close(give)
         with os.fdopen(ready) as f:

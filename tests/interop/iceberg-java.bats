@@ -9,7 +9,6 @@ load ../lib/common
 
 setup() {
 	sc_setup
-	"$SC_TESTS/../examples/packaging/deps" java
 	"$SC_TESTS/interop/setup.sh" java
 }
 
@@ -17,7 +16,7 @@ teardown() { sc_teardown; }
 
 # Hadoop warns on every machine that lacks its optional native library, and Java 25 warns of the attempt to load it.
 java_rows() {
-	java --enable-native-access=ALL-UNNAMED -Dorg.slf4j.simpleLogger.defaultLogLevel=warn \
+	java --source 25 --enable-native-access=ALL-UNNAMED -Dorg.slf4j.simpleLogger.defaultLogLevel=warn \
 		-Dorg.slf4j.simpleLogger.log.org.apache.hadoop.util.NativeCodeLoader=error \
 		-cp "${SC_INTEROP:-$SC_TESTS/../build/interop}/java/*" "$SC_TESTS/interop/java/ReadTable.java" "$@"
 }

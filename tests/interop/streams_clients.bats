@@ -21,7 +21,7 @@ theirs() {
 	: >server.ready
 	(
 		sc_let_go
-		exec "$packages/bin/node" "$packages/reference.mjs" "$PWD/files" "$listen" 9 1000
+		exec node "$packages/reference.mjs" "$PWD/files" "$listen" 9 1000
 	) </dev/null >server.out 2>server.err 3>&- 9>server.ready &
 	pid=$!
 	sc_pids[server]=$pid

@@ -22,7 +22,7 @@ publish() { seq "$1" "$2" | sc-pub -q --create application/json "$stream"; }
 received() { wait_for grep -qx "$1" reader.out; }
 
 follow() { # MODE [OFFSET]
-	start reader "$SC_INTEROP/durable/bin/node" --experimental-eventsource "$SC_INTEROP/durable/follow.mjs" "$1" "$stream" "${@:2}"
+	start reader node --experimental-eventsource "$SC_INTEROP/durable/follow.mjs" "$1" "$stream" "${@:2}"
 }
 
 ends_with_messages() { # FIRST LAST

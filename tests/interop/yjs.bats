@@ -17,7 +17,7 @@ edit_across_restart() {
 	ln -s "$SC_INTEROP/yjs/node_modules" .
 	ready server sc-streams --listen 127.0.0.1:0 data
 	hold editors
-	start editors "$SC_INTEROP/durable/bin/node" editors.mjs "http://127.0.0.1:$port" "${@:2}"
+	start editors node editors.mjs "http://127.0.0.1:$port" "${@:2}"
 	wait_for -t 200 paused_or_ended
 	running editors || { cat editors.err && false; }
 	stop server "$1"

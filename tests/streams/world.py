@@ -49,7 +49,7 @@ class Server:
         if REFERENCE:
             check(not self.options, "the reference server has no options:", self.options)
             os.makedirs(self.data, exist_ok=True)
-            return [os.path.join(INTEROP, "durable", "bin", "node"), os.path.join(INTEROP, "durable", "reference.mjs"), self.data, str(self.port), str(fd),
+            return ["node", os.path.join(INTEROP, "durable", "reference.mjs"), self.data, str(self.port), str(fd),
                     str(self.long_poll_ms)]
         return [os.path.join(BIN, "sc-streams"), self.data, "--listen", f"127.0.0.1:{self.port}", "--ready-fd", str(fd),
                 "--long-poll", f"{self.long_poll_ms}ms", "--sse", "1h", "--head-timeout", "1h", "--idle-timeout", "1h", *self.options]

@@ -10,7 +10,7 @@ OMITTED = "rejects unsafe webhook URLs"  # it names an address outside loopback
 def official_suite(node, subscriptions):
     """Runs the suite against NODE, and returns the number of tests that passed. Only subscription tests may be skipped."""
     report, packages = node.cluster.directory / "report.json", INTEROP / "durable"
-    subprocess.run([packages / "bin/node", "node_modules/.bin/vitest", "run", "--reporter=json", f"--outputFile={report}",
+    subprocess.run(["node", "node_modules/.bin/vitest", "run", "--reporter=json", f"--outputFile={report}",
                     "--testNamePattern", f"^(?!.*{OMITTED})"], cwd=packages,
                    env=environment(DS_URL=f"http://127.0.0.1:{node.port}", DS_SUBSCRIPTIONS="1" if subscriptions else ""))
     tests = json.loads(report.read_text())["testResults"][0]["assertionResults"]
