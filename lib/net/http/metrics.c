@@ -123,5 +123,6 @@ void sc_metrics_histogram(struct sc_metrics *m, const int64_t *bounds_us, size_t
 	put_series(m, "_sum", labels);
 	PUT(m, "%.6f\n", (double)sum_us / 1e6);
 	put_series(m, "_count", m->common_labels);
+	/* NOLINTNEXTLINE(clang-analyzer-core.StackAddressEscape): put_series drops the label */
 	PUT(m, "%" PRIu64 "\n", total);
 }
