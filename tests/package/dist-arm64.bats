@@ -83,5 +83,5 @@ x86() {
 	# Only the files that have no object yet.
 	mkdir "$BATS_TEST_TMPDIR/syntax"
 	cp -a "$out/obj" "$BATS_TEST_TMPDIR/syntax/"
-	make_for_arch cross TARGETS="OUT=$BATS_TEST_TMPDIR/syntax CFLAGS=-fsyntax-only objects"
+	make_for_arch cross TARGETS="OUT=$BATS_TEST_TMPDIR/syntax CFLAGS=-fsyntax-only EXTRA_CFLAGS=-Qunused-arguments objects"
 }
