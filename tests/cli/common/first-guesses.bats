@@ -69,7 +69,7 @@ count_as_advised() { # FILES
 	sc-seal -q imported --archive backup
 	for source in imported backup/imported; do
 		run -0 --separate-stderr sc-catchup "$source" --since 2021-04-17T16:43:45Z --until 2021-04-17T16:43:50Z
-		[[ -z $output && $stderr == *'range of append times'*'a time in the messages, use --where' ]]
+		[[ -z $output && $stderr == *'range of append times'*'a time in the messages, use --where, or import them'*'--time-from' ]]
 		run -0 sc-catchup "$source" --where '.time >= "2021-04-17T16:43:45" and .time < "2021-04-17T16:43:50"'
 		[[ $output == '[2,{"time":"2021-04-17T16:43:45Z"}]' ]]
 	done

@@ -67,3 +67,18 @@ BARE='sc-log append -q --bare data/t'
 @test "a script stores a reader's whole lines" {
 	cron 'sc-log read data/t -c c | sc-log append -q --bare data/u' 'stored data/u' 'awk "{ print \"[\" NR \",\" \$0 \"]\" }" rows'
 }
+
+@test "a cursor feeds an import, and each later run begins with a heartbeat" {
+	message='n % 4 == 1 && n > 1 ? "{\"heartbeat\":" n "}" : "{\"t\":" 1700000000 + n - n % 3 * 20 "}"' \
+		cron 'sc-log read data/t -c c | sc-log append -q --time-from .t data/u' 'stored data/u --until 2024-01-01' 'cat rows'
+}
+
+@test "a nightly import of an export in UTC whose times have no zone" {
+	message='sprintf("{\"t\":\"2024-07-01 09:%02d:%02d\"}", n / 60, n % 60)' store=: \
+		cron 'TZ=UTC sc-log append -q --time-from .t data/u <new' 'stored data/u --until "2024-07-01 10:00 UTC"' 'cat rows'
+}
+
+@test "an append without --time-from commits a lone row while its input stays open" {
+	first_rows=1 service 'sc-log read -q -f -p data/t --from $(($(stored data/u | wc -l) + 1)) | sc-log append -q data/u' \
+		'stored data/u' 'cat rows'
+}

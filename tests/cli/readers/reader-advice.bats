@@ -24,7 +24,7 @@ add() { # LOG DAY MESSAGE...
 	local day=$2 message
 
 	for message in "${@:3}"; do
-		echo "[null,\"2020-01-0$((day++))\",$message]"
+		echo "[null,\"2020-01-0$((day++)) UTC\",$message]"
 	done | sc-log append -q --create --mirror "$1"
 }
 

@@ -88,7 +88,7 @@ teardown() { sc_teardown; }
 	for prefix in '1600000000.5: ' '1600000000500000000 ' $'2020-09-13T12:26:40.5Z\t' '2020-09-13 12:26:40,500 '; do
 		echo "$prefix"'{"a": "b: c"}' >in
 		run -65 sc-log append --create LOG <in
-		sh -c "$(cut -d '`' -f 2 <<<"$output")" <in
+		TZ=UTC sh -c "$(cut -d '`' -f 2 <<<"$output")" <in
 	done
 	same <(seq -f '[%g,1600000000500000,{"a": "b: c"}]' 4) <(sc-log read LOG --times)
 }

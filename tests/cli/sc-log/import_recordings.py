@@ -1,0 +1,150 @@
+"""import_recordings.py [DIRECTORY]: imports recordings with --time-from, and compares sc's readers with this script's own times.
+
+DIRECTORY has the real recordings; without it, two are generated. The logs are created in the current directory.
+"""
+
+import heapq
+import json
+import random
+import re
+import subprocess
+import sys
+import time
+from datetime import UTC, datetime, timedelta
+from decimal import Decimal
+from itertools import accumulate
+from pathlib import Path
+
+EPOCH = datetime.fromtimestamp(0, UTC)
+MICROSECOND = timedelta(microseconds=1)
+
+
+def iso(text):
+    return (datetime.fromisoformat(text) - EPOCH) // MICROSECOND
+
+
+def milliseconds(count):
+    return int(count) * 1000
+
+
+def kraken(message):
+    levels = message[1].get("a") or message[1]["b"]
+    return int(Decimal(levels[0][2]) * 10**6)
+
+
+# The start of a file's name, the jq program, and the same in Python, where a failed look-up means that there is no time.
+# Bitfinex is absent, because its recording has times only inside its snapshots of old trades.
+FEEDS = [
+    ("BINANCE.ws", ".data.E", lambda m: milliseconds(m["data"]["E"])),
+    ("BINANCE_FUTURES.ws", ".data.E", lambda m: milliseconds(m["data"]["E"])),
+    ("BITMEX.ws", 'select(.action != "partial").data[0].timestamp',
+     lambda m: m["action"] != "partial" and iso(m["data"][0]["timestamp"])),
+    ("BITSTAMP.ws", ".data.microtimestamp", lambda m: int(m["data"]["microtimestamp"])),
+    ("COINBASE.ws", 'select(.type == "l2update" or .type == "match").time',
+     lambda m: m["type"] in ("l2update", "match") and iso(m["time"])),
+    ("DERIBIT.ws", ".params.data.timestamp", lambda m: milliseconds(m["params"]["data"]["timestamp"])),
+    ("KRAKEN.ws", "arrays | .[1] | objects | (.a // .b)[0][2]", kraken),
+    ("KRAKEN_FUTURES.ws", ".timestamp", lambda m: milliseconds(m["timestamp"])),
+    ("OKX.ws", ".data[0].ts", lambda m: milliseconds(m["data"][0]["ts"])),
+    ("bitstamp-live", 'select(.event == "trade").data.microtimestamp',
+     lambda m: m["event"] == "trade" and int(m["data"]["microtimestamp"])),
+]
+
+
+def sc(*command, **options):
+    done = subprocess.run(command, capture_output=True, check=False, **options)
+    assert done.returncode == 0 and not done.stderr, done
+    return done.stdout.splitlines()
+
+
+def generate():
+    """Two feeds of the same period, with jitter, messages without a time, and tickers that repeat an old one."""
+    rng = random.Random(1)
+    directory = Path("generated")
+    directory.mkdir()
+    coinbase, binance = ['{"type":"subscriptions"}'], ['{"result":null}']
+    for n in range(2000):
+        kind = rng.choice(["match", "l2update", "ticker", "heartbeat"])
+        us = 1704099600 * 10**6 + n * 15000 - rng.randrange(200000) - (107 * 10**6 if kind == "ticker" else 0)
+        coinbase.append(f'{{"type":"{kind}", "price":0.10,"time":"{EPOCH + us * MICROSECOND:%Y-%m-%dT%H:%M:%S.%fZ}"}}')
+        binance.append(f'{{"data":{{"E":{1704099600000 + n * 15 - rng.randrange(200)},"id":{2**63 + n}}}}}')
+    (directory / "COINBASE.ws").write_text("\n".join(coinbase))
+    (directory / "BINANCE.ws").write_text("\n".join(binance))
+    return directory
+
+
+def read_messages(path):
+    text = path.read_bytes()
+    return text.splitlines() if text.startswith(b"{") else re.findall(rb"(?m)^[0-9.]+: (.*)$", text)
+
+
+def expected_times(messages, time_of):
+    def own_time(message):
+        try:
+            return time_of(json.loads(message)) or 0
+        except (AttributeError, LookupError, TypeError):
+            return 0
+
+    own = [own_time(message) for message in messages]
+    return list(accumulate(own, max, initial=next(filter(None, own))))[1:]
+
+
+def local(us):
+    """Without a zone, as a user would type it."""
+    return f"{(EPOCH + us * MICROSECOND).astimezone():%Y-%m-%d %H:%M:%S.%f}"
+
+
+def check_period(log, messages, times):
+    since, until = times[len(times) // 3], times[len(times) * 2 // 3] + 1
+    period = ["--since", local(since), "--until", local(until)]
+    selected = [message for message, us in zip(messages, times, strict=True) if since <= us < until]
+    assert sc("sc-log", "read", log, "--payload", *period) == selected
+    rows = sc("sc-sql", log, *period, "SELECT epoch_us(sc_time) AS us FROM log ORDER BY sc_offset")
+    assert [json.loads(row)["us"] for row in rows] == [us for us in times if since <= us < until]
+
+
+def check_speed(log, messages, times):
+    """A replay can only be late, so this limit holds on any machine."""
+    seconds = 0.2
+    began = time.monotonic()
+    assert sc("sc-catchup", log, "--payload", "--speed", f"{(times[-1] - times[0]) / 1e6 / seconds:.3f}") == messages
+    assert time.monotonic() - began > seconds * 0.99
+
+
+def check_merge(imported):
+    """Each log is in order, and of two equal times that of the first operand comes first."""
+    rows = [[(us, message) for message, us in zip(*feed, strict=True)] for feed in imported.values()]
+    merged = heapq.merge(*rows, key=lambda row: row[0])
+    assert sc("sc-catchup", *imported, "--payload") == [message for _, message in merged]
+
+
+def check_retention(log, messages, times):
+    """A limit beyond the oldest row's age keeps all rows, and one below the newest row's age keeps none."""
+    for days, kept in ((time.time() - times[0] / 1e6) / 86400 + 1, messages), ((time.time() - times[-1] / 1e6) / 86400 - 1, []):
+        sc("sc-seal", "-q", "--force", log, "--keep-local", f"{days * 24:.0f}h")
+        assert sc("sc-log", "read", "-q", log, "--payload") == kept
+
+
+def main():
+    is_real = len(sys.argv) > 1
+    directory = Path(sys.argv[1]) if is_real else generate()
+    imported = {}
+    for name, program, time_of in FEEDS:
+        for path in directory.glob(f"{name}*"):
+            log = path.name.split(".")[0]
+            messages = read_messages(path)
+            times = expected_times(messages, time_of)
+            print(log, len(messages), "messages", flush=True)
+            sc("sc-log", "append", "-q", "--create", "--time-from", program, log, input=b"\n".join(messages) + b"\n")
+            rows = [b"[%d,%d,%s]" % (n + 1, times[n], messages[n]) for n in range(len(times))]
+            assert sc("sc-log", "read", log, "--times") == rows
+            check_period(log, messages, times)
+            check_speed(log, messages, times)
+            imported[log] = messages, times
+    assert len(imported) == (len(FEEDS) if is_real else 2)
+    check_merge(imported)
+    for log, (messages, times) in imported.items():
+        check_retention(log, messages, times)
+
+
+main()
