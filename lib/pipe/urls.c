@@ -75,8 +75,10 @@ static int check_entry(const struct entry *entries, size_t n, struct sc_err *err
 	if (!sc_span_equal(path, first_path)) {
 		sc_err_set(err, SC_E_USAGE, "", "its path is '%.*s', but that of URL 1 is '%.*s'",
 			   (int)path.len, path.data, (int)first_path.len, first_path.data);
-		return sc_err_next(err, "the URLs are alternative servers of one stream; run one "
-					"process for each stream");
+		return sc_err_next(err,
+				   "the URLs are alternative servers of one stream; run one "
+				   "process for each stream, and to feed one script from them, see "
+				   "\"Follow several logs\" in sc-guide(7)");
 	}
 	if (strcmp(e->url.target, first->url.target) != 0) {
 		sc_err_set(err, SC_E_USAGE, "", "its query differs from that of URL 1");

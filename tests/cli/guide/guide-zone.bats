@@ -16,4 +16,8 @@ teardown() { sc_teardown; }
 @test "05: back up and restore" { follow_guide 05-backup.md; }
 @test "06: replay and SQL" { follow_guide 06-replay.md; }
 @test "09: order books" { follow_guide 09-books.md; }
-@test "recipes: import and export" { follow_guide recipes.md 'Import old recordings' 'Load a day into Python'; }
+
+@test "recipes: import and export" {
+	follow_guide recipes.md 'Import old recordings' 'Lines that begin with a time' 'CSV files' 'Old log files' \
+		'Join history to a live log' 'Load a day into Python'
+}
