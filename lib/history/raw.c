@@ -11,6 +11,7 @@
 #include "json/scan.h"
 
 #define POSITION_START "{\"sc_at\":["
+#define BYTES_START "\"$base64\":\""
 #define SECOND_US 1000000
 #define FRACTION_DIGITS 6
 
@@ -27,10 +28,12 @@ void sc_raw_done(struct sc_raw *r)
 	sc_bytes_done(&r->object);
 }
 
-/* examples/follow-file puts a line's position, a list of integers, before its own members. */
+/* examples/follow-file puts a line's position, a list of integers, before its own members.
+ * If the line is not UTF-8, those follow its bytes in $base64, and are only for searches. */
 static int drop_position(struct sc_raw *r, struct sc_span *msg)
 {
 	size_t at = strlen(POSITION_START);
+	struct sc_span members, end = SC_SPAN("");
 
 	if (!sc_span_starts(*msg, SC_SPAN(POSITION_START)))
 		return 0;
@@ -38,8 +41,16 @@ static int drop_position(struct sc_raw *r, struct sc_span *msg)
 		at++;
 	if (!sc_span_starts(sc_span_skip(*msg, at), SC_SPAN("],")))
 		return 0;
+	members = sc_span_skip(*msg, at + strlen("],"));
+	if (sc_span_starts(members, SC_SPAN(BYTES_START))) {
+		struct sc_span rest = sc_span_skip(members, strlen(BYTES_START));
+
+		sc_span_split(&rest, '"');
+		members.len -= rest.len;
+		end = SC_SPAN("}");
+	}
 	sc_bytes_clear(&r->object);
-	if (SC_BYTES_JOIN(&r->object, SC_SPAN("{"), sc_span_skip(*msg, at + strlen("],"))) < 0)
+	if (SC_BYTES_JOIN(&r->object, SC_SPAN("{"), members, end) < 0)
 		return SC_E_NOMEM;
 	*msg = sc_bytes_span(&r->object);
 	return 0;

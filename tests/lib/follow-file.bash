@@ -2,8 +2,11 @@
 
 record=(env FILE=app.log sc-capture -q --options-file "$SC_ROOT/examples/feeds/file.options" --log t --retry-wait 50ms)
 
-# record_rows COUNT: runs a capture until it has stored so many more.
-record_rows() { timeout "$SC_WAIT_S" "${record[@]}" --count "$1" 3>&-; }
+write() { printf '%s\n' "${@:2}" >>"$1"; }
+follow() { start capture "${record[@]}"; }
+
+# record_rows COUNT [OPTION]...: runs a capture until it has stored so many more.
+record_rows() { timeout "$SC_WAIT_S" "${record[@]}" --count "$@" 3>&-; }
 
 # The script waits until a rotated file has been quiet for some seconds. These files seem older, and keep their order.
 backdate() {

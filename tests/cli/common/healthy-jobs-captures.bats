@@ -80,6 +80,26 @@ load healthy-jobs
 		'sc-log read -q -r data/u' 'cat rows'
 }
 
+@test "a log file is parsed by a map that selects lines, and keeps their position" {
+	echo 'select(."$text" | startswith("GET")) | {sc_at, path: ."$text"[4:]}' >map
+	message='n % 3 ? "GET /" n : "idle"' store='tee -a app.log | sc-log append -q --wrap data/t' \
+		service 'FILE=app.log sc-capture -q --options-file "$SC_ROOT/examples/feeds/file.options" --map "$(<map)" --log data/u' \
+		'stored data/u | jq -r .path' 'sed -n "s/^GET //p" rows'
+}
+
+@test "a job begins each log file with the same lines, and is rotated while the capture is stopped" {
+	message='n <= 12 || n > 2012 && n <= 2024 ? "starting" : "GET /" n' store='tee -a app.log | sc-log append -q --wrap data/t' \
+		between='mv app.log app-2024-01-08.log; touch -d "-1 minute" app-2024-01-08.log; echo other >app-1.log' \
+		service 'FILE=app.log sc-capture -q --options-file "$SC_ROOT/examples/feeds/file.options" --log data/u' \
+		'sc-log read -q -r data/u' 'cat rows'
+}
+
+@test "a map drops the cursor's key from a feed's greeting" {
+	echo '{"result":null,"id":1}' >greeting
+	message='"{\"data\":{\"id\":" n "}}"' cron 'sc-capture -q --source-cmd "cat greeting new; exec sleep 600" --resume .id \
+		--map ".data // {ack: true}" --log data/u -n $((count + 1))' 'stored data/u | jq ".id // empty"' 'seq $last'
+}
+
 @test "a map drops heartbeats, and its rules match none of the messages" {
 	message='n % 2 ? "{\"ping\":1}" : "{\"error\":null,\"data\":{\"n\":" n "}}"' \
 		cron 'sc-capture -q $feed/exact --map ".data // empty | .n" --exit-on .error --sequence "(.data.n // empty) / 2" \

@@ -7,8 +7,6 @@ load ../../lib/follow-file
 setup() { sc_setup; }
 teardown() { sc_teardown; }
 
-write() { printf '%s\n' "${@:2}" >>"$1"; }
-
 rotate() {
 	local n
 
@@ -18,8 +16,6 @@ rotate() {
 	mv app.log app.log.1
 	backdate app.log.1
 }
-
-follow() { start capture "${record[@]}"; }
 
 @test "a restart neither loses nor repeats a line, and is confirmed without a new one" {
 	write app.log same same
@@ -151,8 +147,10 @@ rotate_at_once() {
 	write app.log a
 	rotate_at_once b
 	rotate_at_once c
-	sed 's/^SETTLE_S = [0-9]*/SETTLE_S = 3600/' "$SC_ROOT/examples/follow-file" >patient
-	start script python3 patient app.log
+	cp -r "$SC_ROOT"/examples/{follow-file,logfile} .
+	sed -i 's/^SETTLE_S = [0-9]*/SETTLE_S = 3600/' logfile/follower.py
+	has logfile/follower.py 'SETTLE_S = 3600'
+	start script ./follow-file app.log
 	wait_for has script.out '"b"'
 	[[ $(jq -r '."$text"' script.out | xargs) == 'a b' ]]
 }
@@ -285,6 +283,53 @@ rotate_at_once() {
 	[[ $(sc-log read t --where '.n > 0' | wc -l) -eq 2 ]]
 }
 
+@test "a line that is not UTF-8 is found by searches, and keeps its bytes across a restart" {
+	printf 'ERROR r\xe9sum\xe9.pdf\nERROR disk full\n{"level":"error","user":"Jos\xe9"}\n' >app.log
+	record_rows 3
+	write app.log next
+	record_rows 1
+	has_text app.log
+	[[ -z $(losses) ]]
+	sc-log read -q -r t --where '.. | strings | test("error"; "i")' | cmp - <(head -n 3 app.log)
+	[[ $(sc-log read -q -r t --filter 'select(.level == "error").user') == Jos$'\xef\xbf\xbd' ]]
+}
+
+@test "a log continues after a row that has only the bytes of such a line" {
+	printf 'a\ncaf\xe9\n' >app.log
+	printf '%s\n' '{"sc_at":[0,0,3723141383],"$text":"a"}' '{"sc_at":[0,2,3088678095],"$base64":"Y2Fm6Q=="}' >rows
+	"${record[@]}" --source-cmd 'cat rows; exec sleep 600' --count 2
+	printf 'th\xe9\n' >>app.log
+	record_rows 1
+	has_text app.log
+	[[ -z $(losses) ]]
+}
+
+@test "a long line that is not UTF-8 has only its bytes" {
+	{ head -c 11000000 /dev/zero | tr '\0' '\351' && echo; } >app.log
+	record_rows 1
+	has_text app.log
+}
+
+@test "a map that drops the position is refused before a row is stored, and the advice works" {
+	printf '{"level":"info","n":%d}\n' 1 2 3 >app.log
+	run -78 record_rows 3 --map '{n}'
+	[[ $output == *"--map '{sc_at} + (PROGRAM)'"* && -z $(sc-log read -q t) ]]
+	record_rows 2 --map '{sc_at} + ({n})'
+	record_rows 1 --map '{sc_at} + ({n})'
+	run -78 record_rows 1 --map '{n}'
+	has_lines '{"n":1}' '{"n":2}' '{"n":3}'
+	[[ -z $(losses) ]]
+}
+
+@test "such a map is refused with --resume-from too, but not without a log" {
+	local unstored=(timeout "$SC_WAIT_S" env FILE=app.log sc-capture -q --options-file "$SC_ROOT/examples/feeds/file.options")
+
+	write app.log 'GET /a'
+	run -0 "${unstored[@]}" --count 1 --map '."$text" | capture("GET (?<path>.*)")'
+	[[ $output == '{"path":"/a"}' ]]
+	run -78 "${unstored[@]}" --count 1 --map '."$text" | capture("GET (?<path>.*)")' --resume-from t
+}
+
 @test "a long line is divided, whatever its bytes cost in JSON" {
 	{
 		head -c 13000000 /dev/zero | tr '\0' '\1'
@@ -341,10 +386,11 @@ rotate_at_once() {
 }
 
 @test "the installed recipe works for another user, who is told of a file that it cannot read" {
-	local user=()
+	local user=() script
 
 	install -D -t 'my prefix/bin' "$SC_BUILD/bin/sc-capture"
 	install -D -t 'my prefix/share/sc' "$SC_ROOT/examples/follow-file"
+	install -D -t 'my prefix/share/sc/logfile' "$SC_ROOT"/examples/logfile/*.py
 	install -D -t 'my prefix/share/sc/feeds' "$SC_ROOT/examples/feeds/file.options"
 	if [[ $EUID -eq 0 ]]; then
 		user=(setpriv --reuid 65534 --regid 65534 --clear-groups)
@@ -358,4 +404,16 @@ rotate_at_once() {
 	wait_for has capture.err "cannot read 'app.log': permission denied"
 	chmod 644 app.log
 	await_lines a b
+
+	# A rotator creates the next file first, and sets its permissions afterwards.
+	script=$(pgrep -P "$pid" -f follow-file)
+	mv app.log app.log.1
+	install -m 0 /dev/null app.log
+	write app.log.1 c
+	await_lines a b c
+	backdate app.log.1
+	chmod 644 app.log
+	write app.log d
+	await_lines a b c d
+	kill -0 "$script"
 }

@@ -57,6 +57,12 @@ at_terminal() { SHELL=/bin/sh script -qec "$1" /dev/null </dev/null | tr -d '\r'
 	all_print 'line\n{ "a":1}\n\377\n{"sc_at":["],"],"a":1}\n{"sc_at":[1]}\n{"a":1,"sc_at":[1],"b":2}\n'
 }
 
+@test "a recorded file's line that is not UTF-8 is printed from its bytes alone" {
+	put t '{"sc_at":[0,0,-8],"$base64":"/w==","$text":"?"}' '{"sc_at":[0,0,-8],"$base64":"e30=", "a":1}' '{"$base64":"/w==","a":1}'
+	serve server t
+	all_print '\377\n{}\n{"$base64":"/w==","a":1}\n'
+}
+
 @test "it applies after --filter and --latest, and --count counts results" {
 	put t '{"s":"BTC","q":"x,\ny"}' '{"s":"ETH","q":"z"}' '{"s":"BTC","q":"w"}'
 	serve server t
