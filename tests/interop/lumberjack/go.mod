@@ -1,0 +1,5 @@
+module writer
+
+go 1.27
+
+require gopkg.in/natefinch/lumberjack.v2 v2.2.1
