@@ -34,7 +34,7 @@ def is_written_again(snapshot: Snapshot, watcher: Watcher, entry: Entry, success
         return False
     # Two copies are equal too, if FILE was idle between them.
     live = watcher.live
-    was_not_rewritten = live.modified_us <= entry.modified_us or (watcher.steady_us and live.size > successor.size)
+    was_not_rewritten = live.modified_us <= entry.modified_us or live.size > successor.size
     return not (was_not_rewritten and live.size and snapshot.begins_with(live, entry))
 
 

@@ -96,8 +96,12 @@ class Watcher:
             if held.inode in inodes:
                 place = inodes.index(held.inode)
                 entries[place] = entries[place]._replace(is_original=True)
-            elif held.inode == self.live.inode and (not held.size or snapshot.lists(held)):
-                continue  # FILE is empty, or is an outdated link to a file that was read
+            elif held.inode == self.live.inode and not held.size:
+                continue
+            elif held.inode == self.live.inode and snapshot.lists(held):  # FILE is an outdated link to a file that was read
+                snapshot.check()
+                self.release([held])
+                continue
             elif copy := self.find_compressed(snapshot, entries[place:], held):
                 place = entries.index(copy)  # the held file replaces it, because a writer may have added lines since
                 order_us = max(held.order_us, copy.order_us)
@@ -123,7 +127,12 @@ class Watcher:
             return bool(head) and snapshot.head(held).startswith(head)
         # A newer file could also be a later one with the same output, or a mirror's longer version.
         was_seen_to_rotate = self.held[held.inode].successor not in (0, held.inode)
-        return was_seen_to_rotate and snapshot.begins_with(held, entry)
+        return was_seen_to_rotate and not self.has_time_of_deleted(entry) and snapshot.begins_with(held, entry)
+
+    def has_time_of_deleted(self, entry: Entry) -> bool:
+        """Then ENTRY was compressed from that open file, by a compressor that keeps times."""
+        statuses = [os.fstat(fd) for held in self.held.values() for fd in (held.fd, held.successor_fd) if fd is not None]
+        return any(not status.st_nlink and status.st_mtime_ns // 1000 == entry.modified_us for status in statuses)
 
     def check_successors(self, entries: list[Entry], unlisted: set[int]) -> None:
         """The listing shows which file follows a listed one. After any other, only a successor that was seen is certain."""

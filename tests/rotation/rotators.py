@@ -141,6 +141,8 @@ def transfer(w, name="app.log"):
 def transfer_directory(w):
     """The other machine rotates, and both files arrive in one transfer."""
     name = w.dated("app.log-%Y%m%d")
+    arriving = Path("remote/app.log").read_bytes().removeprefix(Path("app.log").read_bytes())
+    w.late[name] = {int(line.split()[0]) for line in arriving.splitlines()}
     w.move("remote/app.log", "remote/" + name)
     w.open("remote/app.log")
     w.write(1)
@@ -173,7 +175,7 @@ ROTATORS = {
     "logrotate copytruncate": Rotator(logrotate("copytruncate")),
     "logrotate copytruncate, compress": Rotator(logrotate("copytruncate", "compress")),
     "logrotate copytruncate, slow": Rotator(logrotate("copytruncate", "slow"), SHORT_REPEAT, SHORT_REPEAT),
-    "logrotate copy": Rotator(logrotate("copy"), stops=Verdict.REPEAT_AFTER_OUTAGE),
+    "logrotate copy": Rotator(logrotate("copy"), stops=SHORT_REPEAT),
     "logrotate olddir, compress": Rotator(logrotate("olddir", "compress"), stops=OUTAGE),
     "kubelet": Rotator(kubelet),
     "kubelet, through its link": Rotator(kubelet, file="containers/pod.log"),

@@ -185,7 +185,7 @@ class Simulation:
                 self.kill_at = EPOCH + self.stops.uniform(2, 30)
                 self.pass_time(self.run_script(former_script))
                 stored = [json.loads(row)["$text"] for row in self.capture.rows]
-                if self.messages.tell() or self.rotator.same_lines or stored != self.world.written[: len(stored)]:
+                if self.messages.tell() or stored != self.world.written[: len(stored)]:
                     return None
             while not self.is_done:
                 self.plan_stop()

@@ -25,8 +25,10 @@ def judge_numbered(rows, outages, world, has_local_times):
     numbers = [int(row["$text"].split()[0]) for row in rows]
     missing = set(range(len(world.written))) - set(numbers) - world.dropped
     reported_up_to = max(([*numbers, len(world.written)][i] for i in outages), default=0)
-    if max(missing, default=-1) >= reported_up_to:
-        return Verdict.LISTED_LOSS if has_local_times and outages else Verdict.LOST
+    if unreported := {number for number in missing if number >= reported_up_to}:
+        late_and_deleted = {number for name in world.names[: -world.keep] for number in world.late.get(name, ())}
+        is_listed = (has_local_times and outages) or unreported <= late_and_deleted
+        return Verdict.LISTED_LOSS if is_listed else Verdict.LOST
     verdict, highest, seen = Verdict.OUTAGE if outages else Verdict.EXACT, -1, set()
     for i, number in enumerate(numbers):
         if number in seen and rows[i]["sc_at"][1] < SHORT_BYTES:

@@ -23,6 +23,7 @@ class World:
         self.fd = None  # the writer's
         self.written = []
         self.dropped = set()  # the numbers of the lines that copytruncate has destroyed
+        self.late = {}  # by rotated file: the numbers of the lines that it got after the next file had begun
         self.names = []  # of the rotated files, oldest first
         self.files = {}  # by real inode
 

@@ -35,7 +35,7 @@ is_quiet() { [[ -z $(losses) && ! -s capture.err ]]; }
 	for n in 2 3 4 5; do
 		mv app.log old/$n
 		write app.log $n
-		wait_for holds app.log
+		await_looks
 	done
 	await_lines {0..5}
 	is_quiet
@@ -137,9 +137,12 @@ is_quiet() { [[ -z $(losses) && ! -s capture.err ]]; }
 	write app.log.20240110 4
 	record_rows 2
 	write app.log.20240110 5
-	record_rows 1
-	has_lines {1..5}
-	[[ -z $(losses) ]]
+	follow
+	await_lines {1..5}
+	rm app.log.20240108
+	write app.log.20240110 6
+	await_lines {1..6}
+	is_quiet
 }
 
 @test "a copy that is made while the capture runs is skipped, however short" {
@@ -152,9 +155,10 @@ is_quiet() { [[ -z $(losses) && ! -s capture.err ]]; }
 	is_quiet
 }
 
-@test "a copy of 4 KiB that no capture saw is skipped with an outage" {
+@test "copies of 4 KiB that no capture saw are skipped with an outage" {
 	seq 2000 >app.log
 	record_rows 2000
+	aged 2 app.log.20240107 <app.log
 	aged 1 app.log.20240108 <app.log
 	write app.log 2001
 	run -0 record_rows 1
@@ -227,6 +231,27 @@ is_quiet() { [[ -z $(losses) && ! -s capture.err ]]; }
 	kill -CONT "$(script_pid)"
 	seq 2002 >expected
 	await_text expected
+}
+
+@test "a held file does not stand in for the next file, which has the same output" {
+	local script
+
+	write app.log started 'done'
+	follow
+	await_lines started 'done'
+	script=$(script_pid)
+	mv app.log app.log.1
+	touch app.log
+	wait_for holds app.log
+	await_looks
+	kill -STOP "$script"
+	rm app.log.1
+	write app.log started 'done'
+	mv app.log app.log.1
+	gzip app.log.1
+	write app.log next
+	kill -CONT "$script"
+	await_lines started 'done' started 'done' next
 }
 
 @test "an empty file that is rotated and compressed is no reason to restart" {
