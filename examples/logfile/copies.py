@@ -32,10 +32,11 @@ def is_written_again(snapshot: Snapshot, watcher: Watcher, entry: Entry, success
     """Whether SUCCESSOR, which begins with ENTRY, is the same output once more."""
     if successor.modified_us <= max(entry.modified_us, watcher.steady_us) or not snapshot.begins_with(entry, successor):
         return False
-    # Two copies are equal too, if FILE was idle between them.
+    # Two copies of FILE are equal too, if it was idle between them. It has then stayed idle, or has grown.
     live = watcher.live
-    was_not_rewritten = live.modified_us <= entry.modified_us or live.size > successor.size
-    return not (was_not_rewritten and live.size and snapshot.begins_with(live, entry))
+    if not live.size or not snapshot.begins_with(live, entry):
+        return True
+    return live.modified_us > entry.modified_us and snapshot.begins_with(entry, live)
 
 
 def judge_copy(snapshot: Snapshot, watcher: Watcher, entry: Entry, successor: Entry) -> Copy:

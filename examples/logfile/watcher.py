@@ -11,6 +11,7 @@ from .snapshot import Snapshot
 
 STALL_S = 1  # after a longer pause between two looks, a file may have come and gone unseen
 HELD_MAX = 100
+OVERTAKEN = "rotated files are deleted or moved away faster than they are read"
 
 
 @dataclass
@@ -139,7 +140,8 @@ class Watcher:
         for i, successor in enumerate([*entries, self.live][1:]):
             if not (held := self.held.get(entries[i].inode)):
                 continue
-            if entries[i].inode not in unlisted:
+            if entries[i].inode in unlisted:
+                if held.successor != successor.inode:
+                    entries[i] = entries[i]._replace(loss_after=OVERTAKEN)
+            elif entries[i].size or not held.successor:  # an empty file's time can precede the last write to the one before
                 held.note_successor(successor, self.holds(successor))
-            elif held.successor != successor.inode:
-                entries[i] = entries[i]._replace(loss_after="rotated files are deleted or moved away faster than they are read")
