@@ -18,8 +18,9 @@ OVERTAKEN = "rotated files are deleted or moved away faster than they are read"
 class Held:
     fd: int
     successor: int = 0  # the inode of the next file, if that was seen
-    is_outgrown: bool = False  # FILE became a file that was no shorter, as after rsync
     successor_fd: int | None = None  # while that file is open, no other can get its inode
+    is_outgrown: bool = False  # FILE became a file that was no shorter, as after rsync
+    was_compressed: bool = False  # its copy was seen with its own time, so no newer file is that copy
 
     def note_successor(self, entry: Entry, is_held: bool) -> None:
         if entry.inode == self.successor:
@@ -105,6 +106,7 @@ class Watcher:
                 continue
             elif copy := self.find_compressed(snapshot, entries[place:], held):
                 place = entries.index(copy)  # the held file replaces it, because a writer may have added lines since
+                self.held[held.inode].was_compressed |= copy.modified_us == held.modified_us
                 order_us = max(held.order_us, copy.order_us)
                 entries[place] = held._replace(order_us=order_us, loss_after=copy.loss_after, is_original=True)
             else:
@@ -127,8 +129,9 @@ class Watcher:
             head = snapshot.head(entry)
             return bool(head) and snapshot.head(held).startswith(head)
         # A newer file could also be a later one with the same output, or a mirror's longer version.
-        was_seen_to_rotate = self.held[held.inode].successor not in (0, held.inode)
-        return was_seen_to_rotate and not self.has_time_of_deleted(entry) and snapshot.begins_with(held, entry)
+        known = self.held[held.inode]
+        awaits_compression = known.successor not in (0, held.inode) and not known.was_compressed
+        return awaits_compression and not self.has_time_of_deleted(entry) and snapshot.begins_with(held, entry)
 
     def has_time_of_deleted(self, entry: Entry) -> bool:
         """Then ENTRY was compressed from that open file, by a compressor that keeps times."""
