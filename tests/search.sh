@@ -18,6 +18,7 @@ searches=(
 	'2 SC_QUOTED_SEEDS=RANGE tests/run.sh cli/sc-sql/sc-sql-decimal'
 	'8 SC_FILTER_SEEDS=RANGE tests/run.sh --case random cli/readers/where-agree'
 	'20 tests/drift/run RANGE'
+	'2 tests/rotation/run RANGE'
 	'8 SC_CAPTURE_SEEDS=RANGE tests/run.sh --skip fault/powercut fault/capture_test'
 	'2 SC_CHAIN_SEEDS=RANGE tests/run.sh fault/outage_chain'
 )
