@@ -18,6 +18,6 @@ teardown() { sc_teardown; }
 @test "09: order books" { follow_guide 09-books.md; }
 
 @test "recipes: import and export" {
-	follow_guide recipes.md 'Import old recordings' 'Lines that begin with a time' 'CSV files' 'Old log files' \
-		'Join history to a live log' 'Load a day into Python'
+	follow_guide recipes.md 'Import old recordings' 'Lines that begin with a time' 'CSV files' 'Times without a zone' \
+		'Old log files' 'Join history to a live log' 'Load a day into Python'
 }

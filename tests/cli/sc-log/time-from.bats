@@ -231,10 +231,30 @@ is_empty() { [[ $(sc-log info --json "$1" | jq .rows) == 0 ]]; }
 	done
 }
 
-@test "a fixed offset can be added in the program" {
-	run -65 import .time t <<<'{"time":"2023-11-15 07:13:21"}'
-	import "$(grep -o "'.time + .*'" <<<"$output" | tr -d "'")" t <<<'{"time":"2023-11-15 07:13:21"}'
-	[[ $(seconds t) == 1 ]]
+@test "the program that the refusal advises gives local times the offset of their season" {
+	# The third and fourth are around the change in New York, and the fifth and sixth around that in Sydney.
+	printf '%s\n' '2024-01-01 12:00:00' 2024-01-01T12:00:00.25 '2024-03-10 01:59:59' '2024-03-10 03:00:00' \
+		'2024-04-07 01:59:59' '2024-04-07 03:00:00' '2024-07-01 12:00:00.123456' '2024-12-01 00:00:00' >local
+	{ sed 's/.*/{"time":"&"}/' local && echo '{}'; } >old
+	for TZ in America/New_York Europe/London Australia/Sydney Asia/Kolkata; do
+		rm -rf t
+		run -65 import .time t <old
+		program=$(cut -d "'" -f 2 <<<"$output")
+		import "$program" t <old
+		prints <(sed '$p' local | date -f - +%s%6N) eval 'sc-log read t --times | cut -d, -f2'
+		prints <(sc-log read t --times) sc-catchup t --times --time-from "$program"
+	done
+}
+
+@test "an hour that occurs twice stops the import, and its lines are then stored with their offset" {
+	printf '{"time":"2023-11-05 %s:00"}\n' 00:30 01:00 01:30 01:00 01:30 02:00 >old
+	run -65 import .time t <old
+	program=$(cut -d "'" -f 2 <<<"$output")
+	run -65 import "$program" t <old
+	[[ $output == *'line 4: '*'over a minute before'* ]]
+	sed -n 4,5p old | import '.time | values + " -05:00"' t
+	tail -n +6 old | import "$program" t
+	prints <(seq -f %.0f000000 1699158600 1800 1699167600) eval 'sc-log read t --times | cut -d, -f2'
 }
 
 @test "a line of an import is recognized without --mirror, even if its time has no zone" {
