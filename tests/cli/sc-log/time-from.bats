@@ -176,6 +176,28 @@ is_empty() { [[ $(sc-log info --json "$1" | jq .rows) == 0 ]]; }
 	[[ $(seconds t) == 1 ]]
 }
 
+@test "with --evolve, a row that is refused for its time does not change the schema" {
+	messages 100 | import .t --evolve t
+	cp t/log.json before
+	printf '%s\n' '{"t":"noon"}' '{"t":1700000001,"new":1}' 7 >old
+	run -65 import .t --evolve t <old
+	[[ $output == *'line 1: "noon" is not'* ]]
+	run -1 import .t --evolve --skip-bad bad t < <(cat old && messages 101 && cat old)
+	same <(cat old old) bad
+	same before t/log.json
+	[[ $(seconds t) == '100 101' ]]
+}
+
+@test "the replicas of an import have its times" {
+	local store=file://$PWD/bucket
+
+	mkdir bucket
+	messages - 1 - | import .t --store "$store" a/t
+	messages - 5 | import .t --store "$store" b/t
+	run -65 import .t --store "$store" a/t < <(messages -100)
+	[[ $(seconds a/t) == '1 1 1 5 5' && $(seconds b/t) == '1 1 1 5 5' ]]
+}
+
 @test "a cursor's leading rows get the log's latest time, and need their own only in an empty log" {
 	job() { sc-log read raw -c c "$@" | import .t t; }
 	messages - | sc-log append -q --create raw
@@ -201,6 +223,8 @@ is_empty() { [[ $(sc-log info --json "$1" | jq .rows) == 0 ]]; }
 	messages 1 2 | sc-log append -q --create raw
 	sc-catchup raw --time-from .t --times | sc-log append -q --create --source s t
 	[[ $(seconds t) == '1 2' ]]
+	sc-catchup raw --time-from .t --times --filter '[., .]' | sc-log append -q --create --source s --unnest u
+	[[ $(seconds u) == '1 1 2 2' ]]
 }
 
 @test "readers of a log that was appended without its times advise the import" {
