@@ -5,13 +5,12 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include "base/base64.h"
 #include "base/err.h"
 #include "base/utf8.h"
-#include "json/line.h"
 #include "json/scan.h"
 
 #define POSITION_START "{\"sc_at\":["
-#define BYTES_START "\"$base64\":\""
 #define SECOND_US 1000000
 #define FRACTION_DIGITS 6
 
@@ -29,11 +28,10 @@ void sc_raw_done(struct sc_raw *r)
 }
 
 /* examples/follow-file puts a line's position, a list of integers, before its own members.
- * If the line is not UTF-8, those follow its bytes in $base64, and are only for searches. */
+ * Returns 1 if MSG had one. */
 static int drop_position(struct sc_raw *r, struct sc_span *msg)
 {
 	size_t at = strlen(POSITION_START);
-	struct sc_span members, end = SC_SPAN("");
 
 	if (!sc_span_starts(*msg, SC_SPAN(POSITION_START)))
 		return 0;
@@ -41,38 +39,67 @@ static int drop_position(struct sc_raw *r, struct sc_span *msg)
 		at++;
 	if (!sc_span_starts(sc_span_skip(*msg, at), SC_SPAN("],")))
 		return 0;
-	members = sc_span_skip(*msg, at + strlen("],"));
-	if (sc_span_starts(members, SC_SPAN(BYTES_START))) {
-		struct sc_span rest = sc_span_skip(members, strlen(BYTES_START));
-
-		sc_span_split(&rest, '"');
-		members.len -= rest.len;
-		end = SC_SPAN("}");
-	}
 	sc_bytes_clear(&r->object);
-	if (SC_BYTES_JOIN(&r->object, SC_SPAN("{"), members, end) < 0)
+	if (SC_BYTES_JOIN(&r->object, SC_SPAN("{"), sc_span_skip(*msg, at + strlen("],"))) < 0)
 		return SC_E_NOMEM;
 	*msg = sc_bytes_span(&r->object);
-	return 0;
+	return 1;
 }
 
-/* Whether the first key could be "$text" or "$base64". This saves a scan of other objects. */
-static bool may_be_wrapped(struct sc_span msg)
+/* Whether "$text" or "$base64" could be the first key, or any key of a file's line. Elsewhere,
+ * such a key may be the message's own, because sc_wrap_message does not wrap that message. */
+static bool may_be_wrapped(struct sc_span msg, bool is_file_line)
 {
+	if (is_file_line && memmem(msg.data, msg.len, "\"$", strlen("\"$")))
+		return true;
 	sc_span_split(&msg, '"');
 	return msg.len && (msg.data[0] == '$' || msg.data[0] == '\\');
+}
+
+/* Like sc_unwrap_message, but ignores the nulls that a schema adds for its other columns. It also ignores
+ * all that accompanies the bytes of a file's line, which is only for searches. */
+static int unwrap(struct sc_span msg, bool is_file_line, struct sc_bytes *out)
+{
+	struct sc_span key, text = {}, base64 = {};
+	struct sc_json object, member;
+	struct sc_json_walk walk;
+	size_t values = 0;
+
+	if (sc_json_scan(msg, &object, NULL) < 0 || object.kind != SC_JSON_OBJECT)
+		return 0;
+	sc_json_walk_init(&walk, &object);
+	while (sc_json_walk_next(&walk, &key, &member)) {
+		values += member.kind != SC_JSON_NULL;
+		if (member.kind == SC_JSON_STRING && sc_json_key_is(key, SC_SPAN("$text")))
+			text = member.text;
+		else if (member.kind == SC_JSON_STRING && sc_json_key_is(key, SC_SPAN("$base64")))
+			base64 = member.text;
+	}
+	if (base64.len && (values == 1 || is_file_line)) {
+		const int rc = sc_base64_get(out, sc_span(base64.data + 1, base64.len - 2));
+
+		if (rc < 0)
+			return rc == SC_E_DATA ? 0 : rc;
+		return 1;
+	}
+	if (text.len && values == 1)
+		return sc_json_unescape(text, out) < 0 ? SC_E_NOMEM : 1;
+	return 0;
 }
 
 /* Replaces MSG with its text, if it is a string or is wrapped. */
 static int decode(struct sc_raw *r, struct sc_span *msg)
 {
-	int rc = drop_position(r, msg);
+	const int dropped = drop_position(r, msg);
+	int rc = 0;
 
+	if (dropped < 0)
+		return dropped;
 	sc_bytes_clear(&r->text);
-	if (rc == 0 && sc_span_starts(*msg, SC_SPAN("\"")))
+	if (sc_span_starts(*msg, SC_SPAN("\"")))
 		rc = sc_json_unescape(*msg, &r->text) < 0 ? SC_E_NOMEM : 1;
-	else if (rc == 0 && may_be_wrapped(*msg))
-		rc = sc_unwrap_message(*msg, &r->text);
+	else if (may_be_wrapped(*msg, dropped == 1))
+		rc = unwrap(*msg, dropped == 1, &r->text);
 	if (rc == 1)
 		*msg = sc_bytes_span(&r->text);
 	return rc < 0 ? rc : 0;

@@ -294,6 +294,15 @@ rotate_at_once() {
 	[[ $(sc-log read -q -r t --filter 'select(.level == "error").user') == Jos$'\xef\xbf\xbd' ]]
 }
 
+@test "with --evolve, plain lines are printed as they were, whatever columns the log has" {
+	printf '{"n":1}\nplain\ncaf\xe9\n{"n":2,"user":"Jos\xe9"}\nlast\n' >app.log
+	record_rows 5 --evolve
+	write app.log next
+	record_rows 1 --evolve
+	has_text app.log
+	[[ -z $(losses) ]]
+}
+
 @test "a log continues after a row that has only the bytes of such a line" {
 	printf 'a\ncaf\xe9\n' >app.log
 	printf '%s\n' '{"sc_at":[0,0,3723141383],"$text":"a"}' '{"sc_at":[0,2,3088678095],"$base64":"Y2Fm6Q=="}' >rows

@@ -63,6 +63,23 @@ at_terminal() { SHELL=/bin/sh script -qec "$1" /dev/null </dev/null | tr -d '\r'
 	all_print '\377\n{}\n{"$base64":"/w==","a":1}\n'
 }
 
+@test "the nulls that a schema adds to a wrapped message are omitted" {
+	printf 'one\ncaf\351\ntwo\n{"a":1}\nthree\n\377\n' >lines
+	sc-capture -q --source-cmd 'cat lines; exec sleep 600' --count 6 --evolve --log t 3>&-
+	serve server t
+	for _ in journal segment; do
+		all_print 'one\ncaf\351\ntwo\nthree\n\377\n' --where '.a == null'
+		sc-seal -q t --force
+	done
+}
+
+@test "a captured message's own \$text is printed with its nulls" {
+	echo '{"$text":"a","id":null}' >lines
+	echo '{"id":null,"$text":"a"}' >>lines
+	sc-capture -q --source-cmd 'cat lines; exec sleep 600' --count 2 --log t 3>&-
+	prints lines sc-log read -r t
+}
+
 @test "it applies after --filter and --latest, and --count counts results" {
 	put t '{"s":"BTC","q":"x,\ny"}' '{"s":"ETH","q":"z"}' '{"s":"BTC","q":"w"}'
 	serve server t
