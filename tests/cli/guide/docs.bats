@@ -245,6 +245,8 @@ offered() {
 	done
 	[[ -f $to/share/man/man7/sc.7 && -f $to/share/man/man5/sc-log.5 ]]
 	links_work "$to/share/doc/sc"
+	# The script finds its modules, and leaves no bytecode that uninstall would miss.
+	[[ $(env -u PYTHONDONTWRITEBYTECODE "$to/share/sc/follow-file" --help 2>&1) == 'follow-file FILE:'* ]]
 	[[ -z $(find "to here" -not -perm -004) ]]
 	make -s --no-print-directory -C "$SC_ROOT" OUT="$SC_BUILD" uninstall DESTDIR="$PWD/to here" PREFIX='/usr of us' >/dev/null
 	[[ -z $(find "to here" -not -type d) && -z $(find . -name usr -type f) ]]
