@@ -146,6 +146,16 @@ is_empty() { [[ $(sc-log info --json "$1" | jq .rows) == 0 ]]; }
 	prints old sc-log read t --raw
 }
 
+@test "a bad time in a line of text is not blamed on the line's form" {
+	local time='."$text" | capture("^(?<t>[-0-9]+ [0-9:,]+)").t'
+
+	echo '2024-01-01 09:01:11,000 ERROR a,b' >old
+	run -65 import "$time" --wrap t <old
+	[[ ${lines[-1]} == *'line 1'*'no zone'* && ${lines[-1]} != *CSV* ]]
+	import "$time"' + "-05:00"' --wrap t <old
+	prints old sc-log read t --raw --since '2024-01-01 14:01 UTC' --until '2024-01-01 14:02 UTC'
+}
+
 @test "with a schema, the program gets the message as it arrived, and a bad time is not blamed on the schema" {
 	printf '%s\n' '{"t":1700000001}' '[1700000002,0,0,0]' '{"new":1}' '{"t":1700000003,"newer":1}' >old
 	import '.t? // .[0]?' --evolve t <old 2>err
