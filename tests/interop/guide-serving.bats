@@ -90,8 +90,9 @@ subscribe() { sc-sub "$1://127.0.0.1:$port/t" --from 1 --count 1 --retry 0 "${@:
 
 @test "tokens and certificates are created, rotated and revoked" {
 	mkdir etc
-	echo "SC_SERVE_OPTIONS='--publish'" >etc/serve
+	echo "SC_SERVE_OPTIONS='--no-auth --publish'" >etc/serve
 	step 1
+	run ! grep warning server.err
 	run -77 subscribe ws
 	subscribe ws -T first.token
 	step 2

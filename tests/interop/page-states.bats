@@ -7,6 +7,7 @@
 load ../lib/common
 load ../lib/guide
 load ../lib/network
+load ../lib/users
 
 setup() {
 	sc_setup
@@ -14,7 +15,7 @@ setup() {
 	mkdir data
 }
 
-teardown() { sc_teardown; }
+teardown() { teardown_users; }
 
 create() { echo "${2:-1}" | sc-log append -q --create "data/$1"; }
 serve_data() { ready server "${in_network[@]}" sc-serve --dir data "$@"; }
@@ -51,6 +52,15 @@ start_minio() {
 	start_nginx
 	"${in_network[@]}" sc-sub 'ws://127.0.0.1/café[<b>]' -H 'Authorization: Bearer first' --name '<b>job' --from 1 --count 1
 	browse tokens server
+}
+
+@test "the page tells another user why it shows no rows, until that user joins the server's group" {
+	setup_users sc-log sc-serve
+	install -d -m 700 -o 4201 private
+	owned_log private/j '{"secret":1}'
+	owned_log open '{"public":1}'
+	ready server "${in_network[@]}" "${serving[@]}" sc-serve open private/j
+	"${in_network[@]}" "${outsider[@]}" "${with_tools[@]}" node "$SC_TESTS/interop/page-states.js" outsider
 }
 
 @test "the page shows whole names, a deleted backup and a stopped capture" {

@@ -104,6 +104,24 @@ async function checkStoppedCapture() {
 }
 
 const scenarios = {
+	async outsider() {
+		await open(`${HOME}#stream=open`);
+		await shows('#tail', 'public');
+		await shows('#timeline', 'Last 24 hours');
+
+		await open(`${HOME}#stream=j`);
+		await shows('#problem', /^cannot show the rows: .* group 'feeds' .* --token-file or --no-auth$/);
+		await shows('#tail-state', 'not available');
+		await shows('#end-offset', /^2$/);
+		await hides('#timeline');
+		await each(async (page) => assert.doesNotMatch(await page.content(), /"secret"/));
+		await inspect('outsider');
+
+		fs.appendFileSync('group', 'feeds:x:4200:outsider\n');
+		await shows('#tail', 'secret');
+		await hides('#problem');
+	},
+
 	async tokens() {
 		await open('http://sc.test/');
 		await signIn('first');

@@ -466,10 +466,11 @@ function drawTimeline(timeline) {
 // The tail and the subscribers
 
 function drawTailState() {
-  const { paused, sampled, after } = selected
+  const { paused, sampled, after, failed } = selected
   const order = sampled ? 'sampled, newest first' : 'newest first'
+  const empty = failed ? 'not available' : 'waiting for a row'
   setText($('pause'), paused ? 'Resume' : 'Pause')
-  setText($('tail-state'), paused ? 'paused' : after ? order : 'waiting for a row', paused ? 'warn' : '')
+  setText($('tail-state'), paused ? 'paused' : after ? order : empty, paused ? 'warn' : '')
   $('tail-box').hidden = !after
 }
 
@@ -506,6 +507,7 @@ function acceptDetail(detail) {
   $('peer-table').hidden = !slowest.length
   $('peers').replaceChildren()
   for (const { peer, reading, lag_rows } of slowest) addRow($('peers'), -1, [[peer], [reading], lagLabel(lag_rows)])
+  selected.failed = Boolean(detail.tail_error)
   if (!selected.paused) extendTail(detail)
   drawTailState()
 }

@@ -12,6 +12,7 @@ static void on_open(void *arg, struct sc_http_conn *net, unsigned worker)
 	struct sc_ds_http *http = arg;
 
 	conn->worker = &http->workers[worker];
+	conn->client = (struct sc_access_client){ .access = &http->access, .fd = net->fd };
 	conn->ds = http->ds;
 	sc_bytes_init(&conn->scratch, TEXT_MAX);
 	sc_bytes_init(&conn->location, TEXT_MAX);
