@@ -7,9 +7,12 @@
  * Safety    any thread.
  * Source    pipe(7); man/sc.7, "INPUT".
  *
- * The text [17,{"a":1}] can be either. So the form is noted in two mode bits of an unnamed pipe, which
- * nothing else uses. It describes the pipe's first line. Other programs may write to the same pipe, so
- * it is set only while the pipe is empty, and is looked up while the first line is still in it.
+ * The text [17,{"a":1}] can be either. So the form is noted in two mode bits of an unnamed pipe.
+ * It describes the pipe's first line. Other programs may write to the same pipe, so it is set only
+ * while the pipe is empty, and is looked up while the first line is still in it.
+ *
+ * conmon, which starts the containers of Podman and CRI-O, gives their pipes the mode 0777. A mark
+ * therefore clears S_IXOTH, and a mode with that bit is no mark. Only a pipe's owner can mark it.
  */
 #ifndef SC_CLI_PIPE_FORM_H
 #define SC_CLI_PIPE_FORM_H

@@ -161,3 +161,36 @@ each_into() { # WRITER...
 	sc-log read t --count 1 --cursor c | sc-log append -q --create copy
 	[[ $(stored copy) == '[17470,"hb"]' ]]
 }
+
+# As `podman run -i` does: conmon copies the input to a pipe of mode 0777.
+in_podman() {
+	cat | python3 -c 'import os, sys; os.fchmod(0, 0o777); os.execvp(sys.argv[1], sys.argv[1:])' "$@"
+}
+
+@test "the mode of Podman's pipes is no mark, so a writer asks for --pairs or --bare" {
+	sc-log create copy
+	serve server --publish copy
+	for writer in 'sc-log append -q copy' "sc-pub -q $url/copy"; do
+		run -64 in_podman $writer < <(sc-log read t)
+		[[ $output == *'add --pairs'* ]]
+		sc-log read t | in_podman $writer --pairs
+		run -64 in_podman $writer < <(sc-log read -p t)
+		sc-log read -p t | in_podman $writer --bare
+	done
+	prints <(cat messages{,,,}) stored copy
+}
+
+@test "sc-sql reads rows from such a pipe" {
+	[[ -f ${SC_DUCKDB-} ]] || skip 'needs DuckDB'
+	seq -f '{"p":%.0f}' 5 | sc-log append -q --create prices
+	run -0 in_podman sc-sql - "SELECT count(*) AS n FROM log WHERE (msg->>'p')::INT > 2" < <(sc-log read prices)
+	[[ $output == '{"n":3}' ]]
+}
+
+@test "a reader can mark such a pipe" {
+	for option in '' --payload; do
+		python3 -c 'import os, sys; os.fchmod(1, 0o777); os.execvp(sys.argv[1], sys.argv[1:])' sc-log read t $option |
+			sc-log append -q --create copy
+	done
+	prints <(cat messages messages) stored copy
+}
