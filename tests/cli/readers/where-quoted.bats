@@ -120,6 +120,26 @@ selects() {
 	[[ $output == *aside* ]]
 }
 
+@test "a JSON object as a condition is refused, but other programs that begin with a brace are not" {
+	serve server t
+	for reader in 'sc-log read t' 'sc-catchup t' "sc-sub $url/t --from 1 --until-end"; do
+		for object in '{"id":"5"}' ' { } '; do
+			# shellcheck disable=SC2086
+			run -78 --separate-stderr $reader --where "$object"
+			[[ -z $output && $stderr == *'is an object'*'compare each key'* ]]
+		done
+	done
+	selects 1 '.id == "5" and .B == 9'
+	selects 1 '{"5": true}[.id]'
+	selects 1 '{id} == {id: "5"}'
+	selects 2 '{B: (.B | select(. > 10))}'
+	[[ $(sc-log read t --payload --filter '{"a":1}' | uniq) == '{"a":1}' ]]
+	for option in --exit-on --reconnect-on; do
+		run -78 sc-capture --source-cmd 'cat feed' --log c "$option" '{"id":"5"}'
+		[[ $output == *"$option"*'is an object'* && ! -e c ]]
+	done
+}
+
 @test "an assignment as a condition is refused before any row" {
 	serve server t
 	for reader in 'sc-log read t' 'sc-catchup t' "sc-sub $url/t --from 1 --until-end"; do
