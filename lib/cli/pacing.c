@@ -19,6 +19,11 @@ bool sc_pacing_accept(int fd)
 	return true;
 }
 
+bool sc_pacing_is_empty_line(struct sc_span input)
+{
+	return sc_span_equal(input, SC_SPAN("\n"));
+}
+
 bool sc_pacing_has_promised(void)
 {
 	return has_promised;

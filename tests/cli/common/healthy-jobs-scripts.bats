@@ -122,3 +122,13 @@ load healthy-jobs
 	cron 'deliver() { sc-log read data/t -p -c c --exec-rows 5000 --exec "cat; tail -f --pid=$$ -s 0.1 /dev/null >/dev/null 2>&1 &"; }
 		deliver; deliver' 'cat out' 'cat rows'
 }
+
+@test "a script reads long and short rows from a Unix socket" {
+	export consumer=$SC_TESTS/cli/readers/socket_consumer.py
+	message='sprintf("\"%0" (n % 50 ? 9 : 2100) "d\"", n)' \
+		cron '((count == 0)) || python3 "$consumer" copy sc-log read data/t -p -c c 2>report' 'awk 1 out c' 'cat rows; echo $last'
+}
+
+@test "a condition looks its value up in an object" {
+	cron 'sc-log read data/t -p -c c --where "{\"ETH\": true}[.sym]"' 'cat out' 'grep ETH rows'
+}

@@ -103,6 +103,13 @@ trials() { # CONSUMER
 	[[ $(<c) == 0 && $(wc -l <got) -gt 1 ]]
 }
 
+@test "nor does one whose small buffer ends with a line" {
+	seq -f '"%057.0f"' 9 | sc-log append -q --create even
+	sc-log read even --cursor c | dd bs=128 count=1 status=none >got
+	same got <(sc-log read even --to 2)
+	[[ $(<c) == 0 ]]
+}
+
 @test "it also holds if the consumer enlarges the pipe, or another program has filled it" {
 	enlarging() {
 		python3 -c 'import fcntl, sys

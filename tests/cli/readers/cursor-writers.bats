@@ -11,7 +11,10 @@ setup() {
 	sc-log create src
 	sc-log create copy
 }
-teardown() { sc_teardown; }
+teardown() {
+	[[ -z ${sc_pids[job]-} ]] || kill_group "${sc_pids[job]}"
+	sc_teardown
+}
 
 rows() { seq "$1" "$2" | sed 's/.*/{"n":&}/'; }
 add() { rows "$1" "$2" | sc-log append -q src; }
@@ -141,4 +144,108 @@ while piece := os.read(0, 1 << 20):
 	small | sc-log append -q copy
 	small | sc-pub -q "$url/copy"
 	prints <(seq 20000 && seq 20000) sc-log read -p copy
+}
+
+cursor_is() { [[ -e c && $(<c) == "$1" ]]; }
+
+# follow READER WRITER: starts that pipeline, in a process group of its own.
+follow() { start job setsid bash -c "trap : TERM; $1 --cursor c | $2"; }
+
+@test "a following pipe that is stopped in a pause repeats no row" {
+	serve server --publish src copy
+	total=0
+	for job in "sc-log read -f src|sc-log append -q copy" "sc-sub -q $url/src --start earliest|sc-pub -q $url/copy"; do
+		add $((total + 1)) $((total += 5))
+		follow "${job%|*}" "${job#*|}"
+		wait_for cursor_is $total
+		kill -TERM -- "-$pid"
+		await job
+	done
+	prints <(rows 1 10) sc-log read -p copy
+}
+
+@test "in a pause, the cursor also passes the rows that the reader drops" {
+	add 1 1
+	follow "sc-log read -f src --where '.n == 1'" 'sc-log append -q copy'
+	wait_for cursor_is 1
+	add 2 3
+	wait_for cursor_is 3
+}
+
+@test "the empty line of a pause does not count in a writer's line numbers" {
+	sc-log create --max-message 10 small
+	serve server --publish small
+	for writer in 'sc-log append -q small' "sc-pub -q $url/small"; do
+		rm -rf c src
+		seq 2 | sc-log append -q --create src
+		follow 'sc-log read -f src' "$writer"
+		wait_for cursor_is 2
+		sc-log append -q src <<<'"longer than the limit"'
+		await job
+		grep "line '\?3\b" job.err
+		cursor_is 2
+	done
+}
+
+@test "nor does it count for sc-pub --numbered, but another program's empty line does" {
+	add 1 2
+	serve server --publish copy
+	follow 'sc-log read -f -p src' "sc-pub -q -P p --numbered $url/copy"
+	wait_for cursor_is 2
+	add 3 3
+	wait_for copy_has 3
+	[[ $(sc-pub --last -P p "$url/copy") == 3 ]]
+
+	python3 -c 'import fcntl, os, termios, time
+fcntl.fcntl(1, fcntl.F_SETPIPE_SZ, 4096)
+for line in b"\n", b"1\n", b"\n", b"2\n":
+    os.write(1, line)
+    while fcntl.ioctl(1, termios.FIONREAD, bytes(4)) != bytes(4): time.sleep(0.01)' | sc-pub -q -P other --numbered "$url/copy"
+	[[ $(sc-pub --last -P other "$url/copy") == 4 ]]
+}
+
+@test "the newline that ends a long row is not taken for that line" {
+	for bytes in 4097 8193 262145; do # of the line, whose last byte is then sent alone
+		printf '"%0*d"\n' $((bytes - 7)) 0 | sc-log append -q src
+		sc-log read src --cursor c | sc-log append -q copy
+	done
+	prints <(sc-log read src) sc-log read copy
+}
+
+@test "a script gets no empty line in a pause" {
+	add 1 2
+	follow 'sc-log read -f src' cat
+	wait_for cursor_is 1
+	add 3 3
+	wait_for cursor_is 2
+	same job.out <(sc-log read src)
+}
+
+@test "a writer that lacks --pairs after a filter says that the cursor may have moved, and the advice works" {
+	add 1 3
+	serve server --publish copy
+	for writer in 'sc-log append -q copy' "sc-pub -q $url/copy"; do
+		echo 0 >c
+		run -64 bash -c "sc-log read src --cursor c | tac | tac | $writer"
+		[[ $output == *'add --pairs'*"a reader's cursor may have moved"*'before this line' ]]
+		cursor_is 3
+		echo 0 >c
+		sc-log read src --cursor c | cat | $writer --pairs
+	done
+	prints <(rows 1 3 && rows 1 3) sc-log read -p copy
+
+	run -64 bash -c 'sc-log read src --times --cursor direct | sc-log append copy'
+	[[ $output != *'may have moved'* && $(<direct) == 0 ]]
+}
+
+@test "a job that piped a cursor into sc-pub continues as a producer, with --after" {
+	serve server --publish src copy
+	add 1 3
+	sc-sub -q --until-end --start earliest --cursor c "$url/src" | sc-pub -q "$url/copy"
+	for n in 4 5; do
+		add $n $n
+		last=$(sc-pub --last --producer p "$url/copy")
+		sc-sub -q --until-end --after $((last ? last : $(<c))) "$url/src" | sc-pub -q --producer p "$url/copy"
+	done
+	prints <(rows 1 5) sc-log read -p copy
 }
