@@ -23,6 +23,7 @@ struct sc_publisher {
 	bool has_schema;       /* in that version */
 	int close_code;        /* the thread's; not 0: its frames are dropped */
 	bool block_failed;     /* the thread's */
+	bool has_stored;       /* the thread's; so it has begun its numbering */
 };
 
 #define FRAME_BYTES_PER_SLOT 32 /* limits the index of a frame to a quarter of its size */

@@ -82,6 +82,44 @@ holds() { [[ $(count) -eq $1 ]]; }
 	same <(seq 1001) <(sc-log read -p t | sort -n)
 }
 
+@test "so does a source with --skip-bad, although its first line was set aside" {
+	sc-log create --max-message 1KiB t
+	printf '[3,"%02000d"]\n[4,0]\n' 0 >input
+	run -1 sc-log append -q --skip-bad bad --source s t <input
+	sc-log append -q --skip-bad bad --source s t <input
+	run -79 sc-log append -q --skip-bad bad --source s t < <(pairs old 2 && cat input)
+	[[ $output == *'offset 2'*'never stored'* && $(count) -eq 1 && $(wc -l <bad) -eq 1 ]]
+}
+
+@test "a producer refuses lines before its first, also after a seal and a restart, and both remedies work" {
+	seq 1000 | sc-log append -q --create all
+	server
+	sc-log read all --last 10 | sc-pub -q -P p "$url/t"
+	sc-log read all --last 10 | sc-pub -q -P p --epoch 1 "$url/t"
+	echo 1001 | sc-log append -q all
+	sc-log read all --last 5 | sc-pub -q -P p --epoch 2 "$url/t"
+	stop server
+	sc-seal -q --force t
+	sc-log reindex t
+	serve server --publish t
+	run -79 sc-pub -P p "$url/t" < <(sc-log read all)
+	[[ $output == *'began at 991'*'before offset 991'*'after offset 1001'* && $(count) -eq 11 ]]
+	sc-log read all --to 990 | sc-pub -q -P backfill "$url/t"
+	echo 1002 | sc-log append -q all
+	sc-log read all --from 1002 | sc-pub -q -P p "$url/t"
+	same <(seq 1002) <(sc-log read -p t | sort -n)
+}
+
+@test "numbered lines may begin with empty ones, and a producer that begins with 1 uses no note" {
+	server
+	rows old 1 2 | sc-pub -q -P first --numbered "$url/t"
+	run ! grep -rqa 'producer first' t/journal
+	for _ in 1 2; do
+		printf '\n\n3\n' | sc-pub -q -P p --numbered "$url/t"
+	done
+	[[ $(count) -eq 3 ]]
+}
+
 @test "empty arrays and set-aside lines may precede the first stored line, and --latest may jump over the last" {
 	for _ in 1 2; do
 		printf '%s\n' '[1,[]]' '[2,[ ]]' '[3,[7]]' | sc-log append -q --create --unnest --source s t

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "../check.h"
+#include "cast/producer_start.h"
 #include "cast/wire/publish.h"
 #include "cast/writer.h"
 #include "log/log.h"
@@ -248,6 +249,35 @@ TEST(a_producer_is_taken_once)
 	BEGINS(a, "{\"error\":\"fenced\"");
 	sc_publisher_free(a);
 	CHECK_INT(rows_held(), 5);
+	close_writer();
+}
+
+TEST(a_producer_notes_its_first_number_again_only_if_it_goes_back)
+{
+	static const struct {
+		uint64_t epoch, seq, first;
+	} frames[] = {
+		{ 0, 7, 7 }, { 0, 8, 7 }, { 0, 7, 7 }, { 1, 20, 7 }, { 2, 1, 1 }, { 2, 2, 1 }
+	};
+
+	open_writer("");
+	for (size_t i = 0; i < SC_COUNT(frames); i++) {
+		struct sc_publisher *p;
+		struct sc_log *log;
+		uint64_t first;
+		char text[60];
+
+		CHECK_OK(sc_publisher_new(writer, SC_SPAN("p"), frames[i].epoch, NULL, &p, &err),
+			 &err);
+		snprintf(text, sizeof(text), "{\"seq\":%d,\"rows\":[0]}", (int)frames[i].seq);
+		SENDS(p, text);
+		BEGINS(p, "{\"ok\":[");
+		sc_publisher_free(p);
+		CHECK_OK(sc_log_open(path, SC_LOG_READ, &log, &err), &err);
+		CHECK_OK(sc_producer_start_read(log, SC_SPAN("p"), &first, &err), &err);
+		CHECK_INT(first, frames[i].first);
+		sc_log_close(log);
+	}
 	close_writer();
 }
 
