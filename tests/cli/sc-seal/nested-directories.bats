@@ -232,3 +232,87 @@ restores_nested() {
 	wait_for has_rows backup/trades 4
 	wait_for grep -q '^sc_seal_failed{.*data/orders.* 0$' metrics
 }
+
+# inner_archive_fails LOCATION DIRECTORY: the location's files are in that directory.
+inner_archive_fails() {
+	sc-seal data/orders --archive "$1" --force
+	sc-seal data/binance/trades --archive "$1"
+	mkdir "$2/orders/eu"
+	for inner in orders/eu/trades orders/data; do
+		mv "$2/trades" "$2/$inner"
+		run -66 --separate-stderr sc-log info "$1"
+		[[ ${#lines[@]} == 2 && ${lines[0]} == *'/orders: archive'* && ${lines[1]} == *"/${inner%/trades}"*': error: '*'inside archive'* ]]
+		run -66 sc-log restore new --all --archive "$1"
+		[[ $output == *'move it out'*'1 of 2 not restored'* && $(ls new) == orders ]]
+		mv "$2/$inner" "$2/trades"
+	done
+	sc-log info "$1"
+	sc-log restore new --all --archive "$1"
+	[[ "$(count new/orders) $(count new/trades)" == '3 4' ]]
+}
+
+@test "info and restore --all fail on an archive inside another, until it is moved out" {
+	inner_archive_fails backup backup
+}
+
+@test "so they do in a bucket" {
+	s3_mock
+	inner_archive_fails s3://bucket/prod s3/bucket/prod
+}
+
+@test "an archive that is already inside another is continued there, and after it is moved out" {
+	sc-seal data/orders --archive backup
+	sc-seal data/binance/trades --archive backup
+	mv backup/trades backup/orders
+	for location in backup/orders backup; do
+		[[ $location != backup ]] || mv backup/orders/trades backup
+		echo 5 | sc-log append -q data/binance/trades
+		sc-seal data/binance/trades --archive $location
+		sc-seal data/orders --archive backup
+	done
+	has_rows backup/trades 6
+}
+
+refuses_nesting() { # LOCATION
+	sc-seal data/orders --archive "$1"
+	run -78 sc-seal data/binance/trades --archive "$1/orders"
+	[[ $output == *"would be inside archive '"*"/orders'"*'location above'* ]]
+	sc-seal data/binance/trades --archive "$1"
+
+	sc-log create data/book
+	sc-seal data/book --archive "$1/venue"
+	seq 2 | sc-log append -q --create data/venue
+	run -78 sc-seal data/venue --archive "$1"
+	[[ $output == *"would contain the archive in '"*"/venue/book'"*'rename this log'* ]]
+	mv data/venue data/quotes
+	sc-seal data/quotes --archive "$1"
+	has_rows "$1/quotes" 2
+}
+
+@test "sc-seal creates no archive inside or around another" {
+	mkdir backup/venue
+	refuses_nesting backup
+	[[ ! -e backup/orders/trades && $(ls backup/venue) == book ]]
+	mkdir -p backup/orders/a/b
+	sc-log create data/deep
+	run -78 sc-seal data/deep --archive backup/orders/a/b
+}
+
+@test "nor does it in a bucket" {
+	s3_mock
+	refuses_nesting s3://bucket/prod
+}
+
+@test "info lists a log that has another inside it once, and a table or a snapshot is no inner archive" {
+	sc-seal data/orders --archive backup --force --table
+	mkdir backup/orders/{#snapshot,.snapshot}
+	cp -a backup/orders other
+	cp -a other/orders backup/orders/#snapshot
+	cp -a other/orders backup/orders/.snapshot
+	mv data/binance/trades data/orders
+	for directory in data backup; do
+		run -0 sc-log info $directory
+		[[ ${#lines[@]} == 1 ]]
+	done
+	sc-log restore --all --copy --archive backup new
+}
