@@ -131,3 +131,15 @@ finishes_everything() {
 	count_pauses 6
 	[[ $pauses == $((2 * once)) ]]
 }
+
+@test "if the directory of a new output file cannot be read, its file system is synced before the cursor moves" {
+	traced() { ASAN_OPTIONS=detect_leaks=0 "${unprivileged[@]}" strace -y -o calls -e trace=syncfs,write,pwrite64 "$@" >>log/out; }
+
+	traced sc-log read t --cursor c --count 1
+	run ! grep syncfs calls
+	chmod 311 log
+	traced sc-log read t --cursor c
+	cat calls
+	[[ $(grep -m 1 -e '^syncfs' -e '"3\\n"' calls) == syncfs*/log/out* && $(grep -c syncfs calls) == 1 ]]
+	cursor_is 3
+}
