@@ -35,7 +35,6 @@ KNOWN = {
         for fault in ("cut", "stall", "freeze", "notice")
         for harm in ("lost", "outage")
     ),
-    ("bitfinex", 43, "connecting drop active alone", "missed outside an outage"),
     ("bitfinex", 43, "connecting drop both standby", "missed outside an outage"),
     ("bitfinex", 57, "connecting silence active standby", "repeated or out of order"),
     ("bitfinex", 72, "trial notice both standby", "lost only with a standby"),

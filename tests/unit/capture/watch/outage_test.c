@@ -70,6 +70,18 @@ TEST(it_ends_when_the_last_channel_is_back_or_after_ten_seconds)
 	}
 }
 
+TEST(it_awaits_unknown_channels_after_a_first_connection_of_under_twenty_seconds)
+{
+	for (int first_ms = 13000; first_ms < 30000; first_ms += 10000) {
+		start((struct sc_watch_options){ .has_standby = false }, 0);
+		add_channel(ACTIVE, TRADE, 100);
+		play(first_ms);
+		reconnect();
+		play(20000);
+		CHECK(abs(s.ended_ms - first_ms - (first_ms < 20000 ? 10100 : 100)) <= 200);
+	}
+}
+
 TEST(a_step_of_the_clock_hides_no_later_stall)
 {
 	record(TRADE, 0);
