@@ -94,6 +94,20 @@ rows() {
 	[[ $(<err) == *"warning: --time-from finds no time in log 'b': "*'append times apply' ]]
 }
 
+@test "a merge fails if --time-from finds no time in any selected row, and the advice works" {
+	put a <<<$'1 0 {}\n2 2 {"at":1700000005}'
+	put b <<<$'1 1 {}\n2 3 {"at":1700000004}'
+	sc-log create empty
+	for options in '--time-from .typo' '--time-from .typo empty' '--time-from .at --where .at==null'; do
+		# shellcheck disable=SC2086 # a list
+		run -65 --separate-stderr sc-catchup a b $options
+		[[ -z $output && $stderr == *'null for every selected row'*'widen the range'*'omit it'* ]]
+	done
+	[[ $(rows sc-catchup a b --time-from .at) == 'a1 b1 b2 a2' ]]
+	[[ $(rows sc-catchup a b --where .at==null) == 'a1 b1' ]]
+	[[ $(rows sc-catchup a empty --time-from .typo) == 'a1 a2' ]]
+}
+
 @test "logs with times in different units are merged by the instant" {
 	put ms <<<$'1 0 {}\n2 0 {"milliseconds":1700000000002}'
 	put us <<<'1 0 {"us":1700000000001000}'

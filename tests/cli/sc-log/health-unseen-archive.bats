@@ -83,3 +83,30 @@ has_metric() { curl -fsS "http://127.0.0.1:$port/metrics" | grep -qxF "sc_stream
 	rm -r backup
 	run -2 sc-log check data/t
 }
+
+@test "the check passes by day once the archive is on a disk that stays mounted, and is copied to the other at night" {
+	cp -a backup always
+	sc-seal data/t --archive always
+	mv backup away
+	sc-log check data/t --max-unarchived 1h
+
+	sc-log append -q data/t <<<4
+	mv away backup
+	sc-seal data/t --archive always --force
+	rsync -a --delete always/ backup/
+	mv backup away
+	sc-log check data/t --max-unarchived 1h
+	sc-log restore --copy --archive away/t restored
+	[[ $(sc-log read restored | wc -l) -eq 4 ]]
+}
+
+@test "a copy of a log on a machine without its archive passes once its archive.json is removed" {
+	mkdir elsewhere
+	sc-log backup data/t elsewhere/t
+	rm -r backup data
+	run -1 sc-log check elsewhere/t
+	[[ $output == *"$UNSEEN"* ]]
+	rm elsewhere/t/archive.json
+	sc-log check elsewhere/t
+	[[ $(sc-log read elsewhere/t | wc -l) -eq 3 ]]
+}
