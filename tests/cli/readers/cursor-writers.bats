@@ -245,7 +245,7 @@ for line in b"\n", b"1\n", b"\n", b"2\n":
 	for n in 4 5; do
 		add $n $n
 		last=$(sc-pub --last --producer p "$url/copy")
-		sc-sub -q --until-end --after $((last ? last : $(<c))) "$url/src" | sc-pub -q --producer p "$url/copy"
+		sc-sub -q --until-end --after $((last ? last : $(cat c))) "$url/src" | sc-pub -q --producer p "$url/copy"
 	done
 	prints <(rows 1 5) sc-log read -p copy
 }
