@@ -44,6 +44,8 @@ void sc_csv_column_add(struct sc_csv_column *column, struct sc_span field, bool 
 void sc_csv_column_settle(struct sc_csv_column *column, char delimiter, bool decimal_point);
 /* The SQL type, or NULL for text. */
 const char *sc_csv_column_type(const struct sc_csv_column *column);
+/* Whether it has dates in another spelling than SQL's, such as 15/03/2024. */
+bool sc_csv_column_has_local_dates(const struct sc_csv_column *column);
 
 /* The uses of a text column that would give a wrong result. */
 enum {

@@ -106,6 +106,17 @@ bool sc_edit_is_group_key(const struct sc_edit *e, size_t at)
 		(sc_edit_is(e, at - 1, "( ,") && sc_edit_is(e, at + 1, ") ,")));
 }
 
+bool sc_edit_merges_rows(const struct sc_edit *e, size_t at)
+{
+	const size_t query = e->tokens[at].query, end = query ? e->tokens[query].pair : e->end;
+	const size_t clause = sc_edit_find_clause(e, at + 1, end, "GROUP ; " SC_EDIT_SET_OPERATORS);
+
+	while (at && !e->tokens[at].opens_clause)
+		at = sc_edit_back(e, at);
+	return sc_edit_is(e, clause, "GROUP") ||
+	       (sc_edit_is(e, at + 1, "DISTINCT") && !sc_edit_is(e, at + 2, "ON"));
+}
+
 bool sc_edit_is_lambda_parameter(const struct sc_edit *e, size_t at)
 {
 	size_t first = at, open = e->tokens[at].parent;

@@ -42,6 +42,8 @@ bool sc_trace_next_item(struct sc_trace *t, struct item *item);
 size_t sc_trace_whole(struct sc_trace *t, struct item item);
 /* The UNION, EXCEPT or INTERSECT that ends the SELECT around AT, or 0. */
 size_t sc_trace_next_part(struct sc_trace *t, size_t at);
+/* Where WITH or CREATE has defined the table that the token AT names, or 0. */
+size_t sc_trace_defining_name(const struct sc_trace *t, size_t at);
 bool sc_trace_begins_table(const struct sc_edit *e, size_t at);
 /* The token that names the item of FROM at AT. */
 size_t sc_trace_table_alias(const struct sc_trace *t, size_t at);

@@ -171,16 +171,13 @@ static bool find_renamed(struct sc_trace *t, size_t open, size_t source, struct 
 static bool find_in_table(struct sc_trace *t, size_t at, struct lookup *l)
 {
 	const struct sc_edit *e = &t->script;
+	const size_t name = e->tokens[at].opens_query ? 0 : sc_trace_defining_name(t, at);
 
 	if (e->tokens[at].opens_query)
 		return find_in_result(t, at + 1, l);
-	for (size_t name = t->tokens[at].table_before; name; name = t->tokens[name].table_before) {
-		size_t query = sc_sql_same_name(word(t, name), word(t, at))
-				       ? sc_trace_definition(t, name)
-				       : 0;
+	if (name) {
+		size_t query = sc_trace_definition(t, name);
 
-		if (!query || at < e->tokens[query].pair) /* inside, it has its earlier meaning */
-			continue;
 		if (sc_edit_is(e, query, "TABLE")) /* a macro, whose brackets have parameters */
 			query++;
 		else if (sc_edit_is(e, name + 1, "("))
@@ -243,6 +240,14 @@ const struct sc_column *sc_trace_result(struct sc_trace *t, size_t at, struct sc
 	struct lookup l = { .name = name };
 
 	find_in_parts(t, t->tokens[at].select, &l);
+	return l.value.column;
+}
+
+const struct sc_column *sc_trace_in_from(struct sc_trace *t, size_t at, struct sc_span name)
+{
+	struct lookup l = { .name = name };
+
+	find_in_from(t, t->tokens[at].select, 0, &l);
 	return l.value.column;
 }
 

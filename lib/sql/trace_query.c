@@ -111,6 +111,16 @@ size_t sc_trace_definition(const struct sc_trace *t, size_t at)
 	return as + 1;
 }
 
+size_t sc_trace_defining_name(const struct sc_trace *t, size_t at)
+{
+	for (size_t name = t->tokens[at].table_before; name; name = t->tokens[name].table_before)
+		/* Inside its definition, a name has its earlier meaning. */
+		if (sc_sql_same_name(word(t, name), word(t, at)) &&
+		    at >= t->script.tokens[sc_trace_definition(t, name)].pair)
+			return name;
+	return 0;
+}
+
 size_t sc_trace_table_alias(const struct sc_trace *t, size_t at)
 {
 	const struct sc_edit *e = &t->script;
@@ -136,6 +146,61 @@ bool sc_trace_is_table(const struct sc_trace *t, size_t at)
 		if (sc_trace_begins_table(&t->script, i) &&
 		    sc_sql_same_name(word(t, sc_trace_table_alias(t, i)), word(t, at)))
 			return true;
+	return false;
+}
+
+struct sc_span sc_trace_from(struct sc_trace *t, size_t at)
+{
+	const size_t from = t->tokens[t->tokens[at].select].from;
+	size_t end = from + 1;
+
+	while (from && !sc_trace_ends_clause(t, end))
+		end = sc_edit_skip(&t->script, end);
+	return from ? sc_edit_span(&t->script, from, end - 1) : SC_SPAN("");
+}
+
+/* The first token of the query that is all of the FROM of SELECT, in place or under a name; or 0. */
+static size_t sole_subquery(struct sc_trace *t, size_t select)
+{
+	const struct sc_edit *e = &t->script;
+	const size_t from = t->tokens[select].from, table = from + 1;
+	size_t name, open;
+
+	if (!from || !sc_trace_ends_clause(t, sc_edit_skip(e, sc_trace_table_alias(t, table))))
+		return 0;
+	name = is_name(t, table) ? sc_trace_defining_name(t, table) : 0;
+	open = name && !sc_edit_is(e, name + 1, "(") ? sc_trace_definition(t, name) : table;
+	return e->tokens[open].opens_query ? open + 1 : 0;
+}
+
+/* Whether the item may give several columns. */
+static bool may_expand(const struct sc_edit *e, struct item item)
+{
+	for (size_t at = item.first; at <= item.last; at++)
+		if (sc_edit_is(e, at, "COLUMNS unnest") ||
+		    (sc_edit_is(e, at, "*") && (at == item.first || sc_edit_is(e, at - 1, "."))))
+			return true;
+	return false;
+}
+
+bool sc_trace_position(struct sc_trace *t, size_t at, size_t number, size_t *ret_last)
+{
+	const struct sc_edit *e = &t->script;
+
+	for (; at && ++t->steps <= STEPS_MAX && !sc_trace_is_united(t, at);
+	     at = sole_subquery(t, t->tokens[at].select)) {
+		struct item item = { .end = t->tokens[t->tokens[at].select].list };
+
+		while (item.end && sc_trace_next_item(t, &item) && !may_expand(e, item)) {
+			if (--number > 0)
+				continue;
+			*ret_last = sc_trace_whole(t, item);
+			/* A tuple, a list, a struct or a subquery is ordered by the values inside it. */
+			return *ret_last || e->tokens[item.first].pair != item.last;
+		}
+		if (item.end && (item.first != item.last || !sc_edit_is(e, item.first, "*")))
+			break;
+	}
 	return false;
 }
 

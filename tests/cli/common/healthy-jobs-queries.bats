@@ -55,3 +55,31 @@ query() { QUERY=$1 replay 'sc-sql data/t --format csv "$QUERY" | tail -n +2' "$2
 	message='sprintf("{\"day\":\"2024-07-%02d\",\"changes\":[[\"%s\",\"%d.5\"]]}", n % 28 + 1, n % 2 ? "buy" : "sell", n)' \
 		query 'SELECT year(day), changes[1][1], count(*) FROM log GROUP BY 1, 2 ORDER BY 1, 2' 'printf "2024,%s,$((last / 2))\n" buy sell'
 }
+
+@test "a logger's rows are counted by a key from msg, and searched as text" {
+	message='sprintf("{\"level\":\"%s\",\"msg\":\"request %d\"}", n % 2 ? "INFO" : "ERROR", n)' \
+		query "SELECT count(msg) FROM log WHERE msg->>'level' = 'ERROR' AND msg::VARCHAR LIKE '%request%'" 'grep -c ERROR rows'
+}
+
+@test "a quiet channel's replies have a key msg, and are searched as whole rows" {
+	message='sprintf("{\"code\":%d,\"msg\":\"PONG\"}", n % 2)' query "SELECT count(*) FROM log WHERE msg LIKE '%code\":0%'" 'grep -c :0 rows'
+}
+
+@test "a subquery compares a key with an outer column of the same name" {
+	query 'SELECT count(*) FROM range(1, 6) m(n) WHERE EXISTS (FROM log WHERE n = m.n AND sym = '\''ETH'\'')' 'echo 1'
+}
+
+@test "the largest size is found among symbols whose ticks are 0.1 and 0.01" {
+	message='sprintf(n % 2 ? "{\"size\":\"0.%d\"}" : "{\"size\":\"0.%02d\"}", n % 2 ? n % 10 : n % 12)' query 'SELECT max(size) FROM log' 'echo 0.9'
+}
+
+@test "a declared column of rare words is ordered" {
+	sc-log create -q data/t --schema - <<<'{"type":"object","properties":{"n":{"type":"integer"},"note":{"type":"string"}}}'
+	message='sprintf(n < 3 ? "{\"n\":%d,\"note\":\"halt%d\"}" : "{\"n\":%d}", n, n)' query 'SELECT max(note) FROM log' 'echo halt2'
+}
+
+@test "ISO dates are joined with a CSV file that also has local dates" {
+	printf 'day,iso\n15/07/2024,2024-07-15\n' >days.csv
+	message='sprintf("{\"at\":\"2024-07-%02d\"}", n % 20 + 10)' replay \
+		"sc-sql data/t d=days.csv \"SELECT count(*) n FROM log JOIN d ON log.at = d.iso WHERE day = '15/07/2024'\" | jq .n" 'grep -c 07-15 rows'
+}

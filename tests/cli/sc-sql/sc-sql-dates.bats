@@ -55,3 +55,20 @@ load sql
 	gives 1 t "SELECT count(*) FROM log WHERE symbol = 'BST' AND note = '2024-07-01 15:30 ' || 'BST'"
 	gives 1 t "SELECT count(*) FROM (SELECT symbol AS zone, symbol AS timezone FROM log) WHERE zone = 'BST' AND timezone = 'BST'"
 }
+
+@test "a join of local dates with ISO dates is refused, and works with the advised conversion" {
+	printf 'day,n\n15/03/2024,1\n' >a.csv
+	printf 'day,m\n2024-03-15,2\n' >b.csv
+	add '{"day":"2024-03-15"}'
+	refuses "join with ON instead of USING, and use strptime(day, '%d/%m/%Y')::DATE" a=a.csv b=b.csv 'FROM a JOIN b USING (day)'
+	refuses "strptime(day, '%d/%m/%Y')::DATE" a=a.csv b=b.csv 'FROM b WHERE day IN (SELECT day FROM a)'
+	refuses "strptime(a.day, '%d/%m/%Y')::DATE" a=a.csv t 'SELECT n FROM log JOIN a ON log.day = a.day'
+	gives 1,2 a=a.csv b=b.csv "SELECT n, m FROM a JOIN b ON strptime(a.day, '%d/%m/%Y')::DATE = b.day"
+}
+
+@test "dates of one layout are joined, and compared with constants, beside those of another" {
+	printf 'day,iso\n15/03/2024,2024-03-15\n' >a.csv
+	gives 1 a.csv "SELECT count(*) FROM log WHERE day = '15/03/2024' AND '2024-03-15' = iso"
+	gives 1 a=a.csv b=a.csv 'SELECT count(*) FROM a JOIN b USING (day)'
+	gives 1 a=a.csv b=a.csv 'SELECT count(*) FROM a JOIN b ON a.day = b.day AND a.iso = b.iso'
+}

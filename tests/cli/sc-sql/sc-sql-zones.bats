@@ -44,6 +44,31 @@ ask() { sc-sql t --infer "$1"; }
 	[[ $(TZ=JST-9 ask 'SELECT count(*) n FROM log') == '{"n":1}' ]]
 }
 
+@test "a TZ that DuckDB takes for another part of the world is refused if the query has times" {
+	for zone in BST AST NST SST; do
+		TZ=$zone run -78 ask 'SELECT hour(to_timestamp(0))'
+		[[ $output == *"'$zone'"*TZ=Asia/Tokyo* ]]
+	done
+	[[ $(TZ=Europe/London ask 'SELECT hour(to_timestamp(1719792000)) h') == '{"h":1}' ]]
+	[[ $(TZ=BST ask 'SELECT count(*) n FROM log') == '{"n":1}' ]]
+}
+
+need_own_mounts() {
+	[[ $("$SC_TESTS/lib/own-mounts.sh" readlink /proc/self/ns/mnt) != "$(readlink /proc/self/ns/mnt)" ]] ||
+		skip "cannot create a mount namespace"
+}
+
+@test "without TZ, a region is used even if the system has other rules for it than DuckDB" {
+	need_own_mounts
+	unset TZ
+	mkdir etc
+	cp /etc/ld.so.cache etc
+	ln -s /usr/share/zoneinfo/America/Vancouver etc/localtime
+	run -0 "$SC_TESTS/lib/own-mounts.sh" sh -c 'mount --bind /usr/share/zoneinfo/America/Denver "$(readlink etc/localtime)" &&
+		mount --bind etc /etc && exec sc-sql t "SELECT hour(to_timestamp(0)) h"'
+	[[ $output == '{"h":16}' ]]
+}
+
 # ARGUMENT...: sc-sql where Berlin's zone is mounted on /etc/localtime, as by docker run -v.
 in_container() {
 	"$SC_TESTS/lib/own-mounts.sh" sh -c 'mount --bind /usr/share/zoneinfo/Europe/Berlin /etc/localtime && exec sc-sql "$@"' sh "$@"
@@ -52,8 +77,7 @@ in_container() {
 @test "without TZ, a local zone that DuckDB cannot name is refused if the query has times" {
 	local hour='SELECT hour(to_timestamp(0)) h'
 
-	[[ $("$SC_TESTS/lib/own-mounts.sh" readlink /proc/self/ns/mnt) != "$(readlink /proc/self/ns/mnt)" ]] ||
-		skip "cannot create a mount namespace"
+	need_own_mounts
 	[[ $(readlink /etc/localtime) == */UTC ]] || skip "/etc/localtime is no link to UTC"
 	unset TZ
 	[[ $(sc-sql t "$hour") == '{"h":0}' ]]

@@ -1,0 +1,71 @@
+#!/usr/bin/env bats
+# A name in a subquery may be a key of the log, or a column of the query around it.
+# shellcheck disable=SC2154 # bats sets stderr
+
+load ../../lib/common
+load sql
+
+add_feed_with_reply() {
+	add '{"p":1}' '{"p":2}' '{"p":3}' '{"result":null,"id":1}'
+	printf '%s\n' id,name 1,a 2,b >m.csv
+}
+
+# The log t has the id 1 without a schema, and 2 with one.
+add_late_schema() {
+	add '{"id":1}'
+	sc-log schema rows | sc-log migrate -q t --schema -
+	add '{"id":2}'
+	printf '%s\n' id,k 1,1 2,2 >m.csv
+	printf '%s\n' k,name 1,a 2,b >other.csv
+}
+
+@test "a name in a subquery's WHERE that is both a key and an outer column is refused" {
+	local query='SELECT id, (SELECT count(*) FROM log WHERE sc_offset > NAME) FROM m ORDER BY id'
+
+	add_feed_with_reply
+	refuses "'id' is a key of 'log', but no column" t m=m.csv "${query/NAME/id}"
+	[[ $stderr == *"add --infer"*"add that table's name" ]]
+	gives '1,3 2,2' t m=m.csv "${query/NAME/m.id}"
+	gives '1,1 2,1' t m=m.csv --infer "${query/NAME/id}"
+}
+
+@test "a key in a subquery needs no --infer if it has one sensible meaning" {
+	add_feed_with_reply
+	gives a t m=m.csv 'SELECT name FROM m WHERE id IN (SELECT id FROM log)'
+	gives a t m=m.csv 'SELECT name FROM m WHERE EXISTS (FROM log WHERE id = m.id)'
+	gives a,1 t m=m.csv 'SELECT name, n FROM m JOIN (SELECT id, count(*) n FROM log GROUP BY id) USING (id)'
+	gives '2 2' t m=m.csv 'SELECT (SELECT count(*) FROM log WHERE p > 1) FROM m'
+	gives '1 1' t m=m.csv 'SELECT (SELECT count(*) FROM log WHERE id + 1 > 1) FROM (SELECT name AS id FROM m)'
+}
+
+@test "IN (SELECT id FROM log) tests a key that no recent row has" {
+	add_feed_with_reply
+	seq 1500 | sed 's/.*/{"p":&}/' | sc-log append -q t
+	gives a t m=m.csv 'SELECT name FROM m WHERE id IN (SELECT id FROM log)'
+	gives b t m=m.csv 'SELECT name FROM m WHERE id NOT IN (SELECT DISTINCT id FROM log WHERE id > 0)'
+}
+
+@test "an outer column in a subquery is refused if some rows lack the schema" {
+	add_late_schema
+	while read -r condition; do
+		refuses 'add --infer to give them columns' t o=other.csv "SELECT count(*) FROM log WHERE $condition"
+		gives 2 t o=other.csv --infer "SELECT count(*) FROM log WHERE $condition"
+	done <<'END'
+EXISTS (FROM range(3) a WHERE EXISTS (FROM range(3) b WHERE b.range = id))
+EXISTS (FROM o WHERE o.k = id)
+END
+	refuses 'rows without a schema' t 'WITH r AS (FROM range(3)) FROM log WHERE EXISTS (FROM r WHERE EXISTS (FROM r b WHERE b.range = id))'
+}
+
+@test "another table's column in a subquery may have the name of a column that came later" {
+	add_late_schema
+	while read -r query; do
+		gives 2 t m=m.csv "$query"
+	done <<'END'
+WITH x AS (FROM (SELECT id FROM m)) SELECT count(*) FROM log JOIN x ON x.id = sc_offset
+SELECT count(*) FROM log WHERE sc_offset IN (SELECT id FROM m)
+WITH x AS (FROM m) SELECT count(*) FROM log WHERE sc_offset IN (SELECT id FROM x)
+SELECT count(*) FROM log WHERE EXISTS (FROM range(1) WHERE EXISTS (FROM m WHERE id = sc_offset))
+WITH x AS (FROM m) SELECT count(*) FROM log WHERE EXISTS (FROM range(1) WHERE EXISTS (FROM x WHERE x.id = sc_offset))
+END
+}
