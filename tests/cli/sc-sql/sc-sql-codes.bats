@@ -22,6 +22,7 @@ declare_text() { sc-log create -q t --schema - <<<'{"type":"object","properties"
 	echo '{"v":"3.1"}' >a.jsonl
 	echo '{"v":"3.10"}' >b.jsonl
 	refuses 'may have versions' a=a.jsonl b=b.jsonl 'SELECT a.v FROM a JOIN b ON a.v = b.v ORDER BY a.v'
+	refuses 'may have versions' a=a.jsonl b=b.jsonl 'SELECT a.v FROM a JOIN b USING (v) ORDER BY a.v'
 	refuses 'may have versions' a=a.jsonl b=b.jsonl 'SELECT v FROM a WHERE v > 3 UNION SELECT v FROM b WHERE v > 3'
 }
 

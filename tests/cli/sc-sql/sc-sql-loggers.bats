@@ -26,7 +26,7 @@ add_lines() {
 		refuses "msg can mean a whole row of 'log', or its key msg" t "$query"
 	done <<'END'
 SELECT count(*) FROM log WHERE msg LIKE '%/api/pay%'
-SELECT count(*) FROM log WHERE contains(msg, 'pay')
+SELECT count_if(contains(msg, 'pay')) FROM log
 SELECT msg, count(*) FROM log GROUP BY 1 ORDER BY 1
 SELECT count(*) FROM (SELECT DISTINCT msg FROM log)
 SELECT msg->>'level' FROM log WHERE msg = 'failed'
