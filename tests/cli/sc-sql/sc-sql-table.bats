@@ -94,6 +94,20 @@ overwrite() { # FILE POSITION
 	[[ $(<got) == '{"max(n)":310,"min(n)":1}' && ! -s err ]]
 }
 
+@test "deleting a Parquet operand or the cache does not change a running query" {
+	s3_mock
+	fill --archive s3://bucket/prod
+	sc-sql t --format parquet 'FROM log' >day.parquet
+	sc-sql day.parquet remote=s3://bucket/prod/t 'SELECT sum(n) FROM remote; FROM range(100000); SELECT sum(n) FROM log; SELECT sum(n) FROM remote' 2>err | {
+		read -r _
+		read -r _
+		rm -r day.parquet cache
+		tail -n 2 >got
+	}
+	cat err
+	[[ $(<got) == '{"sum(n)":48205}'$'\n''{"sum(n)":45150}' && ! -s err ]]
+}
+
 @test "rows that the log has dropped come from the archive's table" {
 	mkdir archive
 	fill --archive archive
