@@ -135,12 +135,13 @@ void sc_survey_stop(struct sc_app *app)
 	sc_audit_stop(app);
 }
 
-void sc_survey_problems(const struct sc_host *host, struct sc_jsonw *w)
+void sc_survey_problems(const struct sc_host *host, const struct sc_health *shown,
+			struct sc_jsonw *w)
 {
 	const struct sc_verdict verdict = sc_survey_verdict(host);
 
 	sc_jsonw_str(w, "health", sc_verdict_word(&verdict));
-	sc_health_put(&host->storage.health, w);
+	sc_health_put(shown, w);
 	if (host->storage.error[0])
 		sc_health_put_problem(w, "log", host->storage.error);
 	sc_jsonw_end(w);

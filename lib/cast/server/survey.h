@@ -44,7 +44,8 @@ void sc_survey_stop(struct sc_app *app);
 void sc_survey_read(struct sc_host *host);
 /* Valid until the next reading. */
 struct sc_verdict sc_survey_verdict(const struct sc_host *host);
-/* Writes the member "health", and the array "problems" of health/health.h. */
-void sc_survey_problems(const struct sc_host *host, struct sc_jsonw *w);
+/* Writes the member "health", and the array "problems" of SHOWN, a result of sc_permit_health. */
+void sc_survey_problems(const struct sc_host *host, const struct sc_health *shown,
+			struct sc_jsonw *w);
 
 #endif
