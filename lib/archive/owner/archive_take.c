@@ -454,11 +454,14 @@ static void warn_of_reuse(const struct sc_archive *archive, uint64_t next)
 static int seize(struct sc_archiver *archiver, struct sc_archive_seizure *s, struct sc_err *err)
 {
 	struct sc_archive *archive = &archiver->archive;
+	const bool is_empty = !archive->count && !archive->ships.count;
 	struct sc_archive_epoch was;
 	int rc = 0;
 
-	if (!archive->count && !archive->ships.count)
+	if (is_empty)
 		rc = sc_holdings_check_present(archive, err);
+	if (rc == 0 && is_empty && !archive->epoch.epoch)
+		rc = sc_archive_check_not_nested(archive, err);
 	if (rc == 0 && archive->epoch.epoch && strcmp(archive->epoch.stream_id, archive->stream_id))
 		rc = sc_archive_fence(archive, err); /* says so */
 	if (rc == 0)

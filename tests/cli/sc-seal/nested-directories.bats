@@ -298,7 +298,18 @@ refuses_nesting() { # LOCATION
 	run -78 sc-seal data/deep --archive backup/orders/a/b
 }
 
-@test "nor does it in a bucket" {
+@test "nor does a take-over or a move" {
+	sc-seal data/orders --archive backup
+	run -78 sc-seal data/binance/trades --archive backup/orders --take-over
+	[[ $output == *'would be inside archive'* ]]
+	sc-seal data/binance/trades --archive other --force
+	run -78 sc-seal data/binance/trades --archive backup/orders --move-archive
+	[[ $output == *'would be inside archive'* && ! -e backup/orders/trades ]]
+	sc-seal data/binance/trades --archive backup --move-archive
+	has_rows backup/trades 4
+}
+
+@test "sc-seal creates no such archive in a bucket" {
 	s3_mock
 	refuses_nesting s3://bucket/prod
 }
