@@ -4,6 +4,8 @@
 #include "base/sys.h"
 #include "sql/trace_internal.h"
 
+#define COMBINE "row list_value list array_agg struct_pack coalesce ifnull if"
+
 #define AFTER_TABLE \
 	"JOIN ON USING LEFT RIGHT FULL INNER CROSS NATURAL ASOF SEMI ANTI POSITIONAL TABLESAMPLE"
 
@@ -183,6 +185,23 @@ static bool may_expand(const struct sc_edit *e, struct item item)
 	return false;
 }
 
+/* Whether the item may have the values of a text field other than OWN, as row(p, id) and coalesce(p, q) do. */
+static bool has_other_text(struct sc_trace *t, struct item item, const struct sc_column *own)
+{
+	const struct sc_edit *e = &t->script;
+
+	for (size_t at = item.first; at <= item.last; at++) {
+		const struct sc_traced value = sc_trace_value(t, at);
+
+		if (value.column && value.column != own && value.column->type == SC_COL_STRING &&
+		    sc_edit_is(e, at + 1, ", ) WHEN ELSE END") &&
+		    (sc_edit_is(e, value.first - 1, "THEN ELSE") ||
+		     sc_edit_is(e, e->tokens[at].parent - 1, COMBINE)))
+			return true;
+	}
+	return false;
+}
+
 bool sc_trace_position(struct sc_trace *t, size_t at, size_t number, size_t *ret_last)
 {
 	const struct sc_edit *e = &t->script;
@@ -195,6 +214,8 @@ bool sc_trace_position(struct sc_trace *t, size_t at, size_t number, size_t *ret
 			if (--number > 0)
 				continue;
 			*ret_last = sc_trace_whole(t, item);
+			if (has_other_text(t, item, sc_trace_value(t, *ret_last).column))
+				return false;
 			/* A tuple, a list, a struct or a subquery is ordered by the values inside it. */
 			return *ret_last || e->tokens[item.first].pair != item.last;
 		}
