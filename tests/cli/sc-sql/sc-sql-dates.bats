@@ -64,6 +64,8 @@ load sql
 	refuses "strptime(day, '%d/%m/%Y')::DATE" a=a.csv b=b.csv 'FROM b WHERE day IN (SELECT day FROM a)'
 	refuses "strptime(a.day, '%d/%m/%Y')::DATE" a=a.csv t 'SELECT n FROM log JOIN a ON log.day = a.day'
 	gives 1,2 a=a.csv b=b.csv "SELECT n, m FROM a JOIN b ON strptime(a.day, '%d/%m/%Y')::DATE = b.day"
+	printf 'day\n2024/03/15\n' >c.csv
+	gives 2 c=c.csv b=b.csv "SELECT m FROM c JOIN b ON b.day = c.day.replace('/', '-')"
 }
 
 @test "dates of one layout are joined, and compared with constants, beside those of another" {

@@ -38,6 +38,12 @@ add_late_schema() {
 	gives '1 1' t m=m.csv 'SELECT (SELECT count(*) FROM log WHERE id + 1 > 1) FROM (SELECT name AS id FROM m)'
 }
 
+@test "a key in a subquery's WHERE may have the name of its table or of a function" {
+	add '{"log":"started","localtime":1}' '{"log":"stopped"}'
+	gives 1 t "WITH x AS (FROM log WHERE log = 'started') SELECT count(*) FROM x"
+	gives 1 t 'WITH x AS (FROM log WHERE localtime IS NULL) SELECT count(*) FROM x'
+}
+
 @test "IN (SELECT id FROM log) tests a key that no recent row has" {
 	add_feed_with_reply
 	seq 1500 | sed 's/.*/{"p":&}/' | sc-log append -q t
@@ -53,6 +59,7 @@ add_late_schema() {
 	done <<'END'
 EXISTS (FROM range(3) a WHERE EXISTS (FROM range(3) b WHERE b.range = id))
 EXISTS (FROM o WHERE o.k = id)
+EXISTS (SELECT 1 FROM range(0) r(id) UNION SELECT 1 FROM o WHERE o.k = id)
 END
 	refuses 'rows without a schema' t 'WITH r AS (FROM range(3)) FROM log WHERE EXISTS (FROM r WHERE EXISTS (FROM r b WHERE b.range = id))'
 }
@@ -64,6 +71,8 @@ END
 	done <<'END'
 WITH x AS (FROM (SELECT id FROM m)) SELECT count(*) FROM log JOIN x ON x.id = sc_offset
 SELECT count(*) FROM log WHERE sc_offset IN (SELECT id FROM m)
+SELECT count(*) FROM log WHERE sc_offset IN (SELECT range FROM range(1) UNION SELECT id FROM m)
+SELECT count(*) FROM log WHERE sc_offset IN (SELECT unnest(list_transform([0, 1], lambda id: id + 1)))
 WITH x AS (FROM m) SELECT count(*) FROM log WHERE sc_offset IN (SELECT id FROM x)
 SELECT count(*) FROM log WHERE EXISTS (FROM range(1) WHERE EXISTS (FROM m WHERE id = sc_offset))
 WITH x AS (FROM m) SELECT count(*) FROM log WHERE EXISTS (FROM range(1) WHERE EXISTS (FROM x WHERE x.id = sc_offset))
