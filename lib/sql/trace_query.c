@@ -202,6 +202,14 @@ static bool has_other_text(struct sc_trace *t, struct item item, const struct sc
 	return false;
 }
 
+/* Whether the item is a column's number, such as #1, or a whole row, which has its table's name. */
+static bool is_indirect(struct sc_trace *t, struct item item)
+{
+	return sc_edit_is(&t->script, item.first, "#") ||
+	       (item.first == item.last && !sc_trace_whole(t, item) &&
+		sc_trace_is_table(t, item.first));
+}
+
 bool sc_trace_position(struct sc_trace *t, size_t at, size_t number, size_t *ret_last)
 {
 	const struct sc_edit *e = &t->script;
@@ -214,7 +222,8 @@ bool sc_trace_position(struct sc_trace *t, size_t at, size_t number, size_t *ret
 			if (--number > 0)
 				continue;
 			*ret_last = sc_trace_whole(t, item);
-			if (has_other_text(t, item, sc_trace_value(t, *ret_last).column))
+			if (is_indirect(t, item) ||
+			    has_other_text(t, item, sc_trace_value(t, *ret_last).column))
 				return false;
 			/* A tuple, a list, a struct or a subquery is ordered by the values inside it. */
 			return *ret_last || e->tokens[item.first].pair != item.last;
