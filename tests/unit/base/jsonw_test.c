@@ -101,6 +101,21 @@ TEST(escapes_are_found_at_every_position)
 		}
 }
 
+TEST(an_escape_is_found_in_a_string_of_any_length)
+{
+	char in[40], want[48], got[48];
+
+	for (int len = 0; len <= 33; len++)
+		for (int at = 0; at <= len; at++) {
+			struct sc_jsonw w = sc_jsonw_fixed(got, sizeof(got));
+
+			snprintf(in, sizeof(in), "%*s\n%*s", at, "", len - at, "");
+			snprintf(want, sizeof(want), "\"%*s\\n%*s\"", at, "", len - at, "");
+			sc_jsonw_str(&w, NULL, in);
+			CHECK_STR(got, want);
+		}
+}
+
 TEST(misuse_is_an_error_and_the_first_error_stays)
 {
 	char text[2000];

@@ -78,3 +78,11 @@ TEST(text_is_wrapped)
 	expect(true, "a,b\n1,2", "wt", "CSV");
 	expect(true, "hello, world\n{\n}", "twt", "jq -c");
 }
+
+TEST(a_line_that_was_meant_as_json_gets_a_warning_even_among_text)
+{
+	expect(true, "up\n[a][b] c {\na,b\ndata: 1\n[\"a] b\",", "ttttw", "truncated");
+	expect(true, "up\n[1] 2 left\n[1] ,", "ttw", "comma");
+	expect(true, "up\n{'a': 1}", "tw", "Python");
+	expect(true, "up\n\033[1m{\033[0m", "tw", "color");
+}
