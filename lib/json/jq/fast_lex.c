@@ -91,6 +91,35 @@ struct sc_span sc_fast_plain_string(struct sc_fast_parser *ps)
 	return SC_SPAN("");
 }
 
+struct sc_span sc_fast_string_part(struct sc_fast_parser *ps)
+{
+	const char *start = ps->p, *after;
+	struct sc_span text;
+	struct sc_scan s;
+
+	sc_scan_init(&s, sc_span(start, (size_t)(ps->end - start)));
+	after = sc_scan_string(&s, start);
+	if (!after && (s.fault != SC_FAULT_ESCAPE || *s.fault_at != '(')) {
+		sc_fast_fail(ps);
+		return SC_SPAN("");
+	}
+	ps->p = (after ? after : s.fault_at) - 1;
+	text = sc_span(start, (size_t)(ps->p - start));
+	if (sc_fast_is_respelled(text))
+		sc_fast_fail(ps);
+	return text;
+}
+
+bool sc_fast_at_template(const char *p)
+{
+	if (*p != '"')
+		return false;
+	for (p++; *p && *p != '"'; p += *p == '\\' && p[1] ? 2 : 1)
+		if (p[0] == '\\' && p[1] == '(')
+			return true;
+	return false;
+}
+
 struct sc_span sc_fast_key(struct sc_fast_parser *ps)
 {
 	struct sc_span name = sc_span(ps->p, name_length(ps->p));

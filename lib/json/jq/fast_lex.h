@@ -34,8 +34,12 @@ void sc_fast_expect(struct sc_fast_parser *ps, const char *token);
 struct sc_fast_value sc_fast_scalar(struct sc_fast_parser *ps);
 /* The characters of a string without escapes. */
 struct sc_span sc_fast_plain_string(struct sc_fast_parser *ps);
+/* In a string: its text, as in JSON, up to the next \( or the closing quote. */
+struct sc_span sc_fast_string_part(struct sc_fast_parser *ps);
 /* An identifier or a string. */
 struct sc_span sc_fast_key(struct sc_fast_parser *ps);
+/* Whether a string with \( ) begins at P. */
+bool sc_fast_at_template(const char *p);
 bool sc_fast_at_field(const char *p);
 bool sc_fast_consume_question_mark(struct sc_fast_parser *ps);
 bool sc_fast_is_keyword(struct sc_span name);

@@ -53,6 +53,9 @@ static struct sc_fast_need *trace(struct sc_fast_program *p, const struct sc_fas
 	case SC_FAST_ALL:
 		trace(p, n->right, trace(p, n->left, input));
 		return NULL;
+	case SC_FAST_TEMPLATE:
+		trace(p, n->right, input);
+		[[fallthrough]];
 	case SC_FAST_CALL: /* never runs on the whole input */
 		need_whole(input == p->needs ? NULL : input);
 		return NULL;
@@ -78,6 +81,7 @@ static struct sc_fast_need *trace(struct sc_fast_program *p, const struct sc_fas
 	case SC_FAST_COMPARE:
 	case SC_FAST_ARITHMETIC:
 	case SC_FAST_ARRAY:
+	case SC_FAST_PART:
 	case SC_FAST_IN:
 		need_whole(trace(p, n->left, input));
 		need_whole(trace(p, n->right, input));

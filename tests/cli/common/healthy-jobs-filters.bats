@@ -25,6 +25,15 @@ both_paths() {
 	message=$order both_paths '[.day + "." + .id, .id + "000", "\(.sym)\(.id)", (.day | tostring) + (.id | tostring), ([.sym, .id] | join(""))]'
 }
 
+@test "a filter prints templates of text, numbers, arrays and absent fields" {
+	both_paths '"\(.sym)\t\(.n / 4) \(.absent) \"\(.text)\"", ([.sym] | "\(.)"), "\(.n, .price)"'
+}
+
+@test "a filter searches, lists and changes nested values" {
+	message='sprintf("{\"n\":%d,\"log\":[{\"text\":\"%s\"}]}", n, n % 3 ? "fine" : "an ERROR")' \
+		both_paths 'select(any(.. | strings; test("error|panic"; "i"))) | [.. | numbers], [path(..)], (.. |= .)'
+}
+
 @test "a filter pads, underlines and splits with constants" {
 	both_paths '[(.n | tostring | "0" * (5 - length) + .), "-" * 4, .price / ".", .text / " "]'
 }

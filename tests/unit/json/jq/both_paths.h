@@ -50,6 +50,27 @@ static bool stored_agrees(struct sc_jq *jq, struct sc_span row)
 	return sc_jq_filter(jq, row, &keep, NULL) == 0 && keep != sc_jq_rejects(verdict);
 }
 
+/* A tester need not write a note, but one that it writes must give what sc_jq_pass gives. */
+static bool note_agrees(struct sc_jq *jq, struct sc_span row)
+{
+	struct sc_jq_tester *tester = sc_jq_can_note(jq) ? sc_jq_tester_borrow(jq) : NULL;
+	struct sc_bytes note = { .max = SC_JQ_RESULTS_MAX }, noted = note, passed = note;
+	enum sc_jq_answer noted_answer, answer;
+	bool same = true;
+
+	if (tester && sc_jq_note(tester, row, &note))
+		same = sc_jq_pass_noted(sc_bytes_span(&note), record_result, &noted, &noted_answer,
+					NULL) == 0 &&
+		       sc_jq_pass(jq, row, record_result, &passed, &answer, NULL) == 0 &&
+		       noted_answer == answer &&
+		       sc_span_equal(sc_bytes_span(&noted), sc_bytes_span(&passed));
+	sc_jq_tester_return(tester);
+	sc_bytes_done(&passed);
+	sc_bytes_done(&noted);
+	sc_bytes_done(&note);
+	return same;
+}
+
 /* Prints the difference, if there is one. */
 static bool paths_agree(struct sc_jq *jq, struct sc_span row)
 {
@@ -68,7 +89,7 @@ static bool paths_agree(struct sc_jq *jq, struct sc_span row)
 			(int)fast.len, fast.data);
 	sc_bytes_done(&slow);
 	sc_bytes_done(&fast);
-	return same && stored_agrees(jq, row);
+	return same && stored_agrees(jq, row) && note_agrees(jq, row);
 }
 
 #endif
