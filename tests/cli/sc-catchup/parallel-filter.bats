@@ -111,3 +111,15 @@ pick() {
 	[[ $ended -eq 143 ]]
 	wait_for has reader.out "[$(head -n 1 cursor),"
 }
+
+@test "a signal ends a replay while a thread is in nested loops over a small row" {
+	local loops='del(.pad) | reduce (.a[] as $x | .a[] as $y | .a[]) as $z (.n; .)'
+
+	jq -nc 'range(1; 12000) | {n: ., a: [range(if . == 11000 then 1500 else 1 end) | 0], pad: ("x" * 500)}' |
+		sc-log append -q --create books
+	sc-seal -q --force books
+	start reader bash -c 'exec sc-catchup books --filter "$0" > >(sleep 0.25; cat)' ".pad, ($loops)"
+	wait_for has reader.out '[5000,'
+	stop reader
+	[[ $ended -eq 143 ]]
+}
