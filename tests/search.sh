@@ -16,6 +16,7 @@ searches=(
 	'1 tests/queries/differ RANGE --queries 200'
 	'1 SC_QUERY_SEEDS=RANGE tests/run.sh cli/sc-sql/sc-sql-agree'
 	'2 SC_QUOTED_SEEDS=RANGE tests/run.sh cli/sc-sql/sc-sql-decimal'
+	'8 SC_THREAD_SEEDS=RANGE tests/run.sh --case random cli/sc-catchup/parallel-filter'
 	'8 SC_FILTER_SEEDS=RANGE tests/run.sh --case random cli/readers/where-agree'
 	'20 tests/drift/run RANGE'
 	'2 tests/rotation/run RANGE'

@@ -29,6 +29,7 @@ from channels import bench_channels
 from cursor_copy import bench_cursor
 from durable import PARTS, PEER_NAMES, bench_durable
 from durable_ext4 import bench_durable_ext4
+from everyday import bench_everyday
 from feed_latency import bench_feed_latency
 from feeds import bench_feeds
 from fill import bench_fill
@@ -587,6 +588,7 @@ BENCHES = {"fanout": bench_fanout, "lagging": bench_lagging, "bulk": bench_bulk,
            "raw": lambda b: bench_raw(b, record, missing),
            "cursor": lambda b: bench_cursor(b, record, missing),
            "search": lambda b: bench_search(b, record, missing),
+           "everyday": lambda b: bench_everyday(b, record, missing),
            "questions": lambda b: bench_questions(b, record),
            "merge": lambda b: bench_merge(b, record),
            "fill": lambda b: bench_fill(b, record),
@@ -597,9 +599,9 @@ BENCHES = {"fanout": bench_fanout, "lagging": bench_lagging, "bulk": bench_bulk,
            "feed_latency": lambda b: bench_feed_latency(b, record, missing),
            "arrow": lambda b: bench_arrow(b, record, missing),
            **pipeline_benches(record, missing)}
-# These take about 39 minutes on two 2 GHz cores.
+# These take about 41 minutes on two 2 GHz cores.
 DEFAULT_GROUPS = ("capture", "split", "standby", "append", "bulk", "cursor", "durable", "transfer", "options", "raw",
-                  "search", "s3_replay", "fill", "outages", "channels", "questions", "streams", "feed_latency", "reconnect")
+                  "search", "everyday", "s3_replay", "fill", "outages", "channels", "questions", "streams", "feed_latency", "reconnect")
 
 
 def main():
