@@ -138,6 +138,12 @@ TEST(the_template_of_an_array_is_cached)
 	check_cached("[.type] | \"\\(.)\"", "{\"type\":\"match\"}", "\"[\\\"match\\\"]\"\n");
 }
 
+/* No earlier value has needed scratch memory. */
+TEST(a_call_without_results_is_cached)
+{
+	check_cached(".s | scan(\"x\")", "{\"s\":\"a\"}", "");
+}
+
 TEST(a_value_of_114_characters_is_cached)
 {
 	char row[200];
