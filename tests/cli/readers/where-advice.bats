@@ -32,11 +32,13 @@ by_sub() { sc-sub "$url/t" --from 1 --until-end --payload --where "$1"; }
 
 	add '{"p":99,"d":"2026"}' '{"ping":1}' '{"p":99,"d":"2026","v":[1],"b":true}'
 	sc-seal -q t --force
-	for filter in '.p <= 100' '100 > .p' 'select(.x.y < 0)' '.v > 5' '.b < 5' '.d < "2027"'; do
+	for filter in '.p <= 100' '100 > .p' 'select(.x.y < 0)' '.v > 5' '.b < 5' '.d < "2027"' \
+		'select(.p < 100) | "\(.d)"' 'any(..; . < 0)'; do
 		run -0 --separate-stderr by_catchup "$filter"
 		[[ $(grep -c 'missing or mistyped' <<<"$stderr") -eq 1 ]]
 	done
-	for filter in '(.p | tonumber?) < 100' '(.d | strings) < "2027"' '.p < 100 and .p != null' '.p > 0.5'; do
+	for filter in '(.p | tonumber?) < 100' '(.d | strings) < "2027"' '.p < 100 and .p != null' '.p > 0.5' \
+		'select((.p | tonumber?) < 100) | "\(.d)"' 'any(.. | numbers; . > 50)'; do
 		run -0 --separate-stderr by_catchup "$filter"
 		[[ ${#lines[@]} -eq 2 && -z $stderr ]]
 	done
