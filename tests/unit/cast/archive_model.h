@@ -20,7 +20,8 @@
 struct consumer {
 	struct sc_subscriber *sub;
 	uint64_t asked, next;
-	bool has_offset, greeted, waits, messages, filtered, again;
+	uint64_t mark_at; /* the offset of the mark that it is owed; or 0 */
+	bool has_offset, greeted, waits, messages, filtered, again, wants_mark;
 };
 
 static uint64_t seed = 88172645463325252u;
@@ -136,7 +137,7 @@ static inline void end(void)
 
 static inline int attach(struct consumer *c, bool has_offset, uint64_t offset, struct sc_refusal *refusal)
 {
-	struct sc_target target = { .has_offset = has_offset, .offset = offset };
+	struct sc_target target = { .has_offset = has_offset, .offset = offset, .wants_mark = c->wants_mark };
 	int rc;
 
 	target.has_where = c->filtered;
@@ -162,6 +163,9 @@ static inline void check_greeting(struct consumer *c, struct sc_span text)
 	copy[text.len] = 0;
 	CHECK(strstr(copy, ",\"sc_archive\":\"s3://b/trades\"}"));
 	c->greeted = true;
+	CHECK_INT(strstr(copy, ",\"control\":[\"replay_end\"],") != NULL, c->wants_mark);
+	if (c->wants_mark)
+		c->mark_at = strtoull(strstr(copy, "\"end_offset\":") + strlen("\"end_offset\":"), NULL, 10);
 	replay = strstr(copy, "\"replay\":[");
 	CHECK(!c->has_offset == !replay);
 	if (!replay)
@@ -184,6 +188,12 @@ static inline void check_payload(struct consumer *c, struct sc_span payload)
 	}
 	while (c->filtered && c->next % 3 != 1)
 		c->next++;
+	if (c->mark_at && c->next >= c->mark_at) {
+		snprintf(want, sizeof(want), "{\"control\":\"replay_end\",\"end_offset\":%" PRIu64 "}", c->mark_at);
+		CHECK_MEM(payload.data, payload.len, want);
+		c->mark_at = 0;
+		return;
+	}
 	CHECK(c->next < next_row);
 	n = (size_t)snprintf(want, sizeof(want), "[%llu,", (unsigned long long)c->next);
 	n += message(c->next, want + n);
@@ -266,7 +276,7 @@ static inline enum sc_next through(struct consumer *c)
 		fed();
 		while (c->filtered && c->greeted && c->next % 3 != 1)
 			c->next++;
-		if (c->greeted && c->next >= next_row)
+		if (c->greeted && c->next >= next_row && !c->mark_at)
 			return SC_NEXT_DATA;
 		if (!c->waits)
 			next = step(c);

@@ -34,6 +34,7 @@ TEST(anything_at_any_time)
 
 			c->messages = rnd(4) == 0;
 			c->filtered = rnd(4) == 0;
+			c->wants_mark = i % 2;
 			begun_below += from < floor_row;
 			CHECK_INT(attach(c, rnd(5) > 0, from, &refusal), 0);
 		} else if (what < 300) {

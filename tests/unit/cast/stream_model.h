@@ -1,6 +1,7 @@
 /*
  * tests/unit/cast/stream_model.h: a stream beside a plain list of its rows, with subscribers that check what they get:
  * each row from their start on, once, in order, byte for byte, and a wake whenever one waits for a row.
+ * Every other one also asks for the mark, which must come once, between the rows before and after it attached.
  */
 #ifndef SC_TESTS_STREAM_MODEL_H
 #define SC_TESTS_STREAM_MODEL_H
@@ -52,6 +53,7 @@ struct consumer {
 	uint64_t next; /* offset, or number without a log */
 	bool greeted, waits, messages, filtered, sent_all;
 	uint64_t start;
+	uint64_t mark_at; /* the offset of the mark that it is owed; or 0 */
 	int wire; /* 0: the default */
 };
 
@@ -175,6 +177,8 @@ static inline void attach(struct consumer *c)
 		target.has_where = true;
 		target.where = SC_SPAN("{\"k\":1}");
 	}
+	target.wants_mark = m.attaches % 2;
+	c->mark_at = target.wants_mark ? m.next : 0;
 	rc = sc_stream_attach(m.stream, &target, c, &c->sub, &refusal, &err);
 	CHECK_OK(rc, &err);
 	CHECK_INT(rc, 0);
@@ -199,6 +203,12 @@ static inline void check_payload(struct consumer *c, struct sc_span payload)
 	}
 	while (c->filtered && c->next < m.next && strncmp(m.rows[c->next], "{\"k\":1,", 7))
 		c->next++;
+	if (c->mark_at && c->next >= c->mark_at) {
+		snprintf(head, sizeof(head), "{\"control\":\"replay_end\",\"end_offset\":%" PRIu64 "}", c->mark_at);
+		CHECK_MEM(payload.data, payload.len, head);
+		c->mark_at = 0;
+		return;
+	}
 	CHECK(c->next < m.next);
 	row = m.rows[c->next];
 	if (c->wire ? c->wire >= 4 : m.triples)
@@ -263,7 +273,7 @@ static inline enum sc_next step(struct consumer *c)
 			break;
 		}
 		if (messages) {
-			CHECK_INT(message.greeting, !c->greeted);
+			CHECK_INT(message.greeting, message.payload.data[0] == '{');
 			check_payload(c, message.payload);
 		} else {
 			check_frames(c, frames);
@@ -329,6 +339,7 @@ static inline void drain(void)
 		while (c->filtered && c->next < m.next && strncmp(m.rows[c->next], "{\"k\":1,", 7))
 			c->next++;
 		CHECK_INT(c->next, m.next);
+		CHECK_INT(c->mark_at, 0);
 	}
 }
 

@@ -1,0 +1,10 @@
+#!/usr/bin/env bats
+# Ordinary subscribers of sc-serve. healthy-jobs.bash explains the entries.
+# shellcheck disable=SC2016 # the jobs expand their own variables
+
+load ../../lib/common
+load healthy-jobs
+
+@test "sc-sub offers streamcast's control subprotocol, and gets only rows" {
+	service 'sc-sub -q $url/t -p --from 1 --cursor c --subprotocol streamcast.control.1' 'once out' 'cat rows'
+}
