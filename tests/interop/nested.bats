@@ -41,6 +41,19 @@ import() { "${python_new[@]}" "$SC_ROOT/examples/import_streamcast.py" "$@"; }
 	[[ $output == *'import into a new log'* ]]
 }
 
+# Release 0.31 moved that module. The pinned release is older, so the test moves it.
+@test "the import finds streamcast's codec in the package streamcast_client" {
+	nested migrated >frames
+	"${python_new[@]}" - "$SC_ROOT/examples/import_streamcast.py" root book data/book <<-'END'
+		import runpy, sys, types, streamcast
+		sys.modules["streamcast_client"] = types.SimpleNamespace(_codec=streamcast._codec)
+		sys.modules["streamcast._codec"] = None
+		del streamcast._codec, sys.argv[0]
+		runpy.run_path(sys.argv[0], run_name="__main__")
+	END
+	sc-log read data/book --times | cmp - frames
+}
+
 @test "a streamcast client gets the stored values of sc's own types, and follows an evolving schema" {
 	sc-log create t --schema - <<-'END'
 		{"properties":{"j":{"x-sc-type":"json"},"d":{"x-sc-type":"decimal(9,2)"},"t":{"x-sc-type":"timestamp(s)"}}}
