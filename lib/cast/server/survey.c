@@ -24,6 +24,8 @@ static void read_archive(struct sc_host *host)
 
 	storage->archive = storage->health.archive;
 	storage->archive.has_archive |= is_expected;
+	if (storage->archive.problem == SC_CAUSE_ARCHIVE_MISSING)
+		storage->archive.bytes = 0; /* the log still records its last size */
 	if (storage->archive.has_archive && storage->archive.unarchived_rows)
 		storage->unarchived_age_us = MAX(sc_wall_us() - storage->archive.unarchived_us, 0);
 }

@@ -34,10 +34,21 @@ has_metric() { curl -fsS "http://127.0.0.1:$port/metrics" | grep -qxF "sc_stream
 	warns
 	[[ $output == *'a container must mount it'* ]]
 	advice=$(sed 's/.*if it is lost, run: //; s/ |.*//' <<<"$output")
-	mkdir backup
 	eval "$advice"
 	run -0 sc-log check data/t
 	[[ $output == *'all rows are archived'* && $(sc-catchup backup/t | wc -l) -eq 3 ]]
+}
+
+@test "once sc-seal has found the archive missing, the metrics give it no size, and the check still has the remedy" {
+	rm -r backup
+	run -66 sc-seal data/t --archive backup
+	serve server data/t
+	wait_for has_metric 'archive_failing{stream="t"} 1'
+	run ! has_metric "size_bytes{stream=\"t\",tier=\"archive\"} $(cat data/t/sealed/*.zst | wc -c)"
+	run -2 sc-log check data/t
+	[[ $output == *'the archive is missing'* ]]
+	eval "$(sed 's/.*if it is lost, run: //; s/ |.*//' <<<"$output")"
+	wait_for has_metric "size_bytes{stream=\"t\",tier=\"archive\"} $(cat data/t/sealed/*.zst | wc -c)"
 }
 
 @test "a disk that is mounted only at night is a warning by day, also in the metrics" {
