@@ -21,7 +21,7 @@
 #define SC_TIMELINE_MONTH_US (30 * SC_TIMELINE_DAY_US)
 #define SC_TIMELINE_TEXT ((struct sc_bytes){ .max = 1U << 20 })
 
-/* Appends the object. HEALTH is a reading with `look`. */
+/* Appends the object. HEALTH is a reading with `look`. 1 if the log is in an outage now, or 0. */
 int sc_timeline_put(struct sc_log *log, const struct sc_health *health, struct sc_bytes *out);
 /* Up to when the outages are known, unless one is open. */
 int64_t sc_timeline_known_until_us(const struct sc_log *log, const struct sc_health *health,

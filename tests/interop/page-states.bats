@@ -18,6 +18,7 @@ setup() {
 teardown() { teardown_users; }
 
 create() { echo "${2:-1}" | sc-log append -q --create "data/$1"; }
+is_listening() { sc-log info --json "$1" | jq -e '.rows > 0 and all(.outages[]; .kind != "open")'; }
 serve_data() { ready server "${in_network[@]}" sc-serve --dir data "$@"; }
 
 # browse SCENARIO NAME: the scenario may signal what was started as NAME.
@@ -80,6 +81,52 @@ start_minio() {
 	ready server "${in_network[@]}" sc-serve data/{feed,behind,binance-*,'<b>'*} more-{1..35}=data/binance-btcusdt-trades
 	browse states capture
 	sc-log check data/feed
+}
+
+@test "the overview counts a capture that has died and lists it first, and its outage is an upper bound" {
+	for n in {1..30}; do
+		sc-log create -q "data/log$n"
+	done
+	start feed "${in_network[@]}" "$SC_TESTS/lib/peer.py" text 1 next text 2
+	wait_for test -s feed.out
+	echo "exec sc-capture -q ws://127.0.0.1:$(head -n 1 feed.out)/ --log data/log27" >capture.sh
+	start capture "${in_network[@]}" sh capture.sh
+	wait_for is_listening data/log27
+	sed -i 's/$/ --count 1/' capture.sh
+	serve_data
+	browse overview capture
+	sc-log check data/log27
+}
+
+@test "a missing backup has no size, and the page's command replaces it" {
+	create t
+	mkdir -p 'my <b>disk/backup'
+	sc-seal data/t --archive 'my <b>disk/backup' --force
+	rm -r 'my <b>disk'
+	serve_data
+	browse backup server
+	[[ $(sc-catchup 'my <b>disk/backup/t') == '[1,1]' ]]
+}
+
+# bats test_tags=release
+@test "over TLS, the page follows a replica, gives a working command, and shows when the replica is stale" {
+	[[ -f ${SC_SLATEDB:-} ]] || skip "SlateDB is missing; run make slatedb"
+	mkdir bucket
+	sc-log create --store "file://$PWD/bucket" leader/t
+	echo '"<b>old"' | sc-log append -q --store "file://$PWD/bucket" leader/t
+	sc-log replicate --once --store "file://$PWD/bucket" data/t
+	start follower sc-log replicate --store "file://$PWD/bucket" --poll 100ms --max-lag 5s data/t
+	self_signed server
+	echo 'read first' >tokens
+	serve_data --cert server.pem --key server.key --token-file tokens
+	browse replica follower
+}
+
+@test "the dashboard waits for its log, shows a recorded file as text, and follows a recreated log" {
+	printf '%b\n' 'GET /<b>bold</b>  "quoted"' '{"id":18446744073709551615}' 'caf\xe9' '{"$text":1}' >access.log
+	FILE=access.log sc-capture --options-file "$SC_ROOT/examples/feeds/file.options" --log access --count 4
+	serve_data
+	browse text server
 }
 
 # bats test_tags=release

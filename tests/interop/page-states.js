@@ -15,6 +15,9 @@ const sh = (command) => String(execSync(command));
 const each = (action) => Promise.all(Object.values(tabs).map(action));
 const open = (url) => each((page) => page.goto(url));
 const shows = (selector, hasText) => each((page) => page.locator(selector, { hasText }).first().waitFor());
+const hasTitle = (pattern) => each((page) => page.waitForFunction((title) => title.test(document.title), pattern));
+const hasRows = (texts) => each((page) => page.waitForFunction((wanted) =>
+	JSON.stringify([...document.querySelectorAll('td + td')].map((cell) => cell.textContent).reverse()) === wanted, JSON.stringify(texts)));
 const hides = (selector) => each(async (page) => assert.ok(await page.isHidden(selector), `${selector} is visible`));
 
 function setTokens(text) {
@@ -95,11 +98,11 @@ async function checkStoppedCapture() {
 
 	process.kill(pid, 'SIGTERM');
 	await shows('#outage', 'no capture is listening');
-	await shows('#health:not(.good)', 'OK');
+	await shows('#health.warn', 'In outage');
 	await checkOutageLength(Date.now(), Date.now() + 4000);
 	await inspect('outage');
 	await open(HOME);
-	await shows('#streams tr:has([title=feed]) small', 'Outage now');
+	await shows('#streams tr:first-child:has([title=feed]) small', 'Outage now');
 	await inspect('outage-list');
 }
 
@@ -171,6 +174,89 @@ const scenarios = {
 		await checkNames();
 	},
 
+	// The capture of log27 runs, and no other log has one.
+	async overview() {
+		await open(HOME);
+		await shows('#total-streams', '30');
+		await shows('#total-outage', /^0$/);
+		await hasTitle(/^sc-serve · /);
+		await each(async (page) => assert.equal(await page.locator('#streams [title=log27]').count(), 0));
+
+		process.kill(pid, 'SIGKILL');
+		await shows('#total-outage.warn', /^1$/);
+		await shows('#streams tr:first-child', /^\s*log27Outage now/);
+		await hasTitle(/^1 in outage · sc-serve · /);
+		await inspect('overview');
+		await open(`${HOME}#stream=log27`);
+		await shows('#outage', /^Outage for up to \d+ s:/);
+		await shows('#events li', /UTC, up to \d+ s so far/);
+
+		sh(fs.readFileSync('capture.sh', 'utf8'));
+		await shows('#events li', /UTC, up to \d+ s No capture was connected/);
+		await shows('#day-summary', /outages? \(up to \d+ s\)/);
+		await inspect('crash');
+	},
+
+	async backup() {
+		const archiveSize = '#tiers tr:last-child td:last-child';
+		const showsNoArchive = async () => {
+			await shows(archiveSize, /^–$/);
+			await shows('#verified', /on this disk\.$/);
+		};
+
+		await open(`${HOME}#stream=t`);
+		await showsNoArchive();
+		await inspect('deleted');
+		assert.throws(() => sh(`sc-seal data/t --archive "$PWD/my <b>disk/backup" 2>&1`));
+		await shows('#archive.bad', 'the archive is missing');
+		await tabs.desktop.locator('#streams td:last-child', { hasText: /^missing$/ }).waitFor();
+		await showsNoArchive();
+		await shows('#problem code', /^mkdir -p /);
+		await inspect('missing');
+
+		sh(await tabs.phone.textContent('#problem code'));
+		await shows('#archive.good', 'Every row is archived');
+		await shows(archiveSize, /\d B$/);
+		await shows('#verified', 'in the archive');
+	},
+
+	async replica() {
+		await open('https://localhost:8765/#stream=t');
+		await signIn('first');
+		await shows('#tail', '"<b>old"');
+		await shows('#health.good', 'OK');
+		await shows('#command', 'sc-sub wss://localhost:8765/t --last 10 --token-file TOKEN_FILE');
+		sh(`echo '"<b>new"' | sc-log append -q --store "file://$PWD/bucket" leader/t`);
+		await shows('#tail', '"<b>new"');
+		await shows('#end-offset', /^3$/);
+		await inspect('replica');
+		fs.writeFileSync('TOKEN_FILE', 'first\n');
+		const command = await tabs.phone.textContent('#command');
+		assert.equal(sh(`${command} --ca server.pem --until-end`), '[1,"<b>old"]\n[2,"<b>new"]\n');
+
+		process.kill(pid, 'SIGTERM');
+		await shows('#problem', 'the replica is not in sync with its store');
+		await inspect('stale');
+	},
+
+	async text(pagePort) {
+		await open(`http://127.0.0.1:${pagePort}/dashboard.html?ws://127.0.0.1:8765/access`);
+		await shows('#state.failed', /no_such_stream.*retrying$/);
+		await hasTitle(/^Not live · access$/);
+		await inspect('no-log');
+		sh('mv access data/');
+		await hasRows(['GET /<b>bold</b>  "quoted"', '{"id":18446744073709551615}', 'caf\\xe9', '{"$text":1}']);
+		await hasTitle(/^access$/);
+		await inspect('text');
+
+		sh('mv data/access removed');
+		await shows('#state.failed', 'no_such_stream');
+		await hasRows([]);
+		sh('echo null | sc-log append -q --create data/access');
+		await hasRows(['null']);
+		await shows('#state:not(.failed)', /^live$/);
+	},
+
 	async s3() {
 		const seal = 'sc-seal data/t --archive s3://bucket/logs --force';
 		const inList = (hasText) => tabs.desktop.locator('#streams td:last-child', { hasText }).waitFor();
@@ -208,18 +294,23 @@ const scenarios = {
 		for (const address of ['ws://127.0.0.1', 'http://127.0.0.1', '127.0.0.1']) {
 			await open(`${dashboard}?${address}:8765/café<b>#first`);
 			await shows('#name', 'café<b>');
-			await shows('td', '"<b>000');
+			await shows('td', /^<b>000/);
 			await shows('#state', /^live$/);
 		}
 		await inspect('dashboard');
 
 		process.kill(pid, 'SIGSTOP');
-		await shows('#state', 'the server is not responding');
+		await shows('#state.failed', 'the server is not responding');
+		await hasTitle(/^Not live · café<b>$/);
+		await inspect('frozen');
 		process.kill(pid, 'SIGCONT');
-		await shows('#state', /^live$/);
+		await shows('#state:not(.failed)', /^live$/);
+		await hasTitle(/^café<b>$/);
 
 		setTokens('read other\n');
-		await shows('#state', 'refused: the token is not known here');
+		await shows('#state.failed', 'refused: the token is not known here');
+		await hasRows([]);
+		await inspect('revoked');
 		setTokens('');
 		await shows('#state', "refused: the server's token file is unusable");
 		setTokens('read other\n');
@@ -230,11 +321,9 @@ const scenarios = {
 
 withPage(async (first, pagePort) => {
 	const problems = [];
-	tabs.phone = first;
-	tabs.desktop = await first.context().browser().newPage();
-	for (const [screen, page] of Object.entries(tabs)) {
+	for (const [screen, viewport] of Object.entries(SCREENS)) {
+		const page = tabs[screen] = await first.context().browser().newPage({ viewport, ignoreHTTPSErrors: true });
 		page.setDefaultTimeout(120000);
-		await page.setViewportSize(SCREENS[screen]);
 		page.on('pageerror', (error) => problems.push(error.message));
 	}
 	await scenarios[scenario](pagePort);

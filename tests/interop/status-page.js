@@ -151,10 +151,10 @@ const scenarios = {
 	// tests/lib/timeline.bash describes the log.
 	async timeline(page) {
 		await page.goto(`${home}#stream=month`);
-		await shows(page, '#day-summary', /^1 outage \(3 h\), 1 gap$/);
-		await shows(page, '#month-summary', /^2 outages \(2 d\), 1 gap, 1 loss, \d+ d unknown$/);
+		await shows(page, '#day-summary', /^1 outage \(up to 3(\.1)? h\), 1 gap$/);
+		await shows(page, '#month-summary', /^2 outages \(up to 2\.2 d\), 1 gap, 1 loss, \d+ d unknown$/);
 		assert.deepEqual(await page.locator('#events b').allTextContents(), ['Gap', 'Outage', 'Outage', 'Loss']);
-		await shows(page, '#events li', /UTC, 3 h No capture was connected, before offset 8/);
+		await shows(page, '#events li', /UTC, up to 3(\.1)? h No capture was connected, before offset 8/);
 		await shows(page, '#health', 'Critical');
 		await shows(page, '#notice li:first-child', /^Critical month: /);
 		await shows(page, '#notice li:last-child', /^Warning late: /);
@@ -188,7 +188,7 @@ const scenarios = {
 
 		// The list also has the day of a log that is not selected.
 		await page.goto(home);
-		const strip = page.getByTitle('Last 24 hours: 1 outage (3 h), 1 gap');
+		const strip = page.getByTitle(/^Last 24 hours: 1 outage \(up to 3(\.1)? h\), 1 gap$/);
 		await strip.waitFor();
 		assert.equal(await strip.evaluate((day) => Math.round(24 * day.querySelector('.outage').offsetLeft / day.offsetWidth)), 12);
 		assert.ok(await fits(page));
@@ -196,7 +196,7 @@ const scenarios = {
 
 	async restart(page) {
 		await page.goto(`${home}#stream=month`);
-		await shows(page, '#events li', /^Outage .* 6 h No capture was connected.*9 follows 1/);
+		await shows(page, '#events li', /^Outage .* up to 6(\.1)? h No capture was connected.*9 follows 1/);
 		assert.ok(!(await page.locator('#events b').allTextContents()).includes('Gap'));
 		assert.deepEqual(await drawn(page, '#day', 24, [11, 7]), ['outage', 'outage']);
 	},

@@ -36,6 +36,8 @@ void sc_audit_forget(struct sc_host *host);
 int sc_audit_apply(struct sc_host *host, struct sc_health *health, struct sc_err *err);
 /* False before the first audit has ended, and while one hangs. */
 bool sc_audit_is_current(const struct sc_host *host);
+/* Whether its timeline ends in an outage that is still open. */
+bool sc_audit_is_in_outage(const struct sc_host *host);
 /* The JSON of health/timeline.h, until the loop's next turn; empty if it is not known. */
 struct sc_span sc_audit_timeline(const struct sc_host *host);
 

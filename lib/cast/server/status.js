@@ -57,11 +57,18 @@ function formatBytes(bytes) {
   return `${bytes.toFixed(unit && bytes < 10 ? 1 : 0)} ${['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB', 'EiB'][unit]}`
 }
 
+const unitOf = ms => [['d', 86400000], ['h', 3600000], ['min', 60000]].find(([, size]) => ms >= 2 * size) ?? ['s', 1000]
+
 function formatDuration(ms) {
-  for (const [unit, size] of [['d', 86400000], ['h', 3600000], ['min', 60000]]) {
-    if (ms >= 2 * size) return `${Math.floor(ms / size)} ${unit}`
-  }
-  return ms < 1000 ? '<1 s' : `${Math.floor(ms / 1000)} s`
+  const [unit, size] = unitOf(ms)
+  return ms < 1000 ? '<1 s' : `${Math.floor(ms / size)} ${unit}`
+}
+
+// An outage, gap or loss is recorded too long rather than too short, so its length is also rounded up.
+function formatBound(ms) {
+  const [unit, size] = unitOf(ms)
+  const steps = unit === 's' ? 1 : 10
+  return ms < 1000 ? '<1 s' : `up to ${Math.ceil(steps * ms / size) / steps} ${unit}`
 }
 
 function shellQuote(word) {
@@ -115,10 +122,11 @@ function lagLabel(rows) {
   return [compact(rows), rows > LAG_ROWS ? 'warn' : '']
 }
 
-function archiveLabel({ error, health, archive_lost, archive_problem, archive_unseen, unarchived_rows, unarchived_ms, problems }) {
+function archiveLabel(stream) {
+  const { error, health, archive_lost, archive_problem, archive_unseen, unarchived_rows, unarchived_ms, problems } = stream
   if (error) return ['error', 'bad']
   if (archive_lost) return ['rows missing', 'bad']
-  if (archive_problem) return ['refused', 'bad']
+  if (archive_problem) return [stream.archive_missing ? 'missing' : 'refused', 'bad']
   if (problems.some(({ kind }) => kind === 'maintenance')) return ['failing', 'bad']
   if (unarchived_rows === undefined) return [NONE, 'muted']
   if (archive_unseen) return ['not seen', 'warn']
@@ -127,9 +135,13 @@ function archiveLabel({ error, health, archive_lost, archive_problem, archive_un
   return [`${formatDuration(unarchived_ms)} behind`, unarchived_ms > UNARCHIVED_MS ? 'warn' : '']
 }
 
-function describeVerification({ verified_ms, archive_verified_ms }) {
+// The log still records the size and the last verification of an archive that is gone.
+const showsArchive = stream => 'archive_verified_ms' in stream && !stream.archive_missing && !stream.archive_unseen
+
+function describeVerification(stream) {
+  const { verified_ms, archive_verified_ms } = stream
   if (verified_ms === undefined) return ''
-  const archive = archive_verified_ms === undefined ? '' : `, and ${formatDuration(archive_verified_ms)} ago in the archive`
+  const archive = showsArchive(stream) ? `, and ${formatDuration(archive_verified_ms)} ago in the archive` : ''
   return `Oldest verification: ${formatDuration(verified_ms)} ago on this disk${archive}.`
 }
 
@@ -210,6 +222,7 @@ function drawTotals() {
   const measured = [...streams.values()].filter(stream => 'disk_free_bytes' in stream)
   setText($('total-free'), ...freeLabel(measured.sort((a, b) => a.disk_free_bytes - b.disk_free_bytes)[0]))
   const warning = count => [exact(count), count ? 'warn' : 'muted']
+  setText($('total-outage'), ...warning(sum(stream => stream.in_outage)))
   setText($('total-silent'), ...warning(sum(isSilent)))
   setText($('total-lagging'), ...warning(sum(isLagging)))
   setText($('total-stale'), ...warning(sum(isStale)))
@@ -222,6 +235,7 @@ function drawTotals() {
 
 const compareNames = new Intl.Collator('en', { numeric: true }).compare
 const sortKeys = { // descending; ties stay in name order
+  outage: stream => stream.in_outage ? 1 : 0,
   name: () => 0,
   rate: stream => stream.rate ?? 0,
   age: stream => stream.retired ? -1 : stream.age_ms ?? -1,
@@ -243,11 +257,10 @@ function drawDay(strip, timeline) {
 function drawStreamRow(row, stream) {
   const [name, trend, rate, age, subscribers, lag, size, archive] = row.cells
   const [link, outage, day] = name.children
-  const timeline = presentTimeline(stream)
-  outage.hidden = !openOutage(timeline)
+  outage.hidden = !stream.in_outage
   row.classList.toggle('durable', stream.durable)
   day.hidden = !stream.durable
-  drawDay(day, timeline)
+  drawDay(day, presentTimeline(stream))
   setText(link, formatName(stream.name), LEVELS[stream.health][1])
   link.title = stream.name
   link.href = `#${new URLSearchParams({ stream: stream.name })}`
@@ -321,13 +334,12 @@ function drawStandby(standby) {
   setText($('standby'), `${standby.ready ? 'ready' : 'not ready'}, ${switches}`, standby.ready ? 'good' : 'warn')
 }
 
-// An outage is no problem of the check, so the level stays, but it is not shown in green.
+// An outage is no problem of the check, because a capture may be stopped on purpose. It only replaces “OK”.
 function drawHealth(stream) {
   const outage = openOutage(presentTimeline(stream))
-  const [label, tone] = LEVELS[stream.health]
-  setText($('health'), label, outage && tone === 'good' ? '' : tone)
+  setText($('health'), ...stream.in_outage && stream.health === 'ok' ? ['In outage', 'warn'] : LEVELS[stream.health])
   $('outage').hidden = !outage
-  if (outage) setText($('outage'), `Outage for ${formatDuration(outage.span[1] - outage.span[0])}: no capture is listening`)
+  if (outage) setText($('outage'), `Outage for ${formatBound(outage.span[1] - outage.span[0])}: no capture is listening`)
 }
 
 function drawSelected() {
@@ -346,7 +358,7 @@ function drawSelected() {
   setText($('verified'), describeVerification(stream))
   setText($('command'), subscribeCommand(stream))
 
-  const sizes = [stream.journal_bytes, stream.segment_bytes, stream.archive_bytes]
+  const sizes = [stream.journal_bytes, stream.segment_bytes, showsArchive(stream) ? stream.archive_bytes : undefined]
   $('tiers').hidden = !stream.durable
   sizes.forEach((bytes, i) => {
     const [, bar, label] = $('tiers').rows[i].cells
@@ -416,7 +428,7 @@ function describeWindow(timeline, period) {
   const summary = []
   for (const [type, { plural }] of Object.entries(EVENT_TYPES)) {
     const { count, ms } = period[type]
-    const total = type === 'outage' ? ` (${formatDuration(ms)})` : ''
+    const total = type === 'outage' ? ` (${formatBound(ms)})` : ''
     if (count) summary.push(`${exact(count)} ${count === 1 ? type : plural}${total}`)
   }
   if (unknown) summary.push(`${formatDuration(unknown)} unknown`)
@@ -440,7 +452,7 @@ function explainEvent({ type, kind, offsets, key, reason }) {
 
 function describeEvent(event) {
   const { type, kind, span: [from, until], resumed, unconfirmed, gaps } = event
-  const length = `${type === 'loss' ? 'up to ' : ''}${formatDuration(until - from)}${kind === 'open' ? ' so far' : ''}`
+  const length = `${formatBound(until - from)}${kind === 'open' ? ' so far' : ''}`
   const label = resumed && !gaps.length ? `${unconfirmed ? 'Unconfirmed' : 'Resumed'} outage` : EVENT_TYPES[type].label
   const details = [event, ...gaps].map(part => create('small', explainEvent(part)))
   if (unconfirmed && !gaps.length) details.push(create('small', 'A replay was requested but not confirmed, so messages may be missing'))
@@ -581,7 +593,7 @@ function withHistory(stream, ms) {
     if (selected?.name === stream.name) selected = null
     return { ...stream, count, history: [], cached: {} }
   }
-  stream.cached = old.cached
+  stream.cached = stream.in_outage === old.in_outage ? old.cached : { ...old.cached, ms: 0 } // due at once
   const elapsedMs = ms - old.count.ms
   if (elapsedMs < POLL_MS / 2) return { ...stream, count: old.count, rate: old.rate, history: old.history }
   const rate = 1000 * (count.rows - old.count.rows) / elapsedMs
@@ -595,8 +607,9 @@ function showConnection(label, tone, notices, needsToken = false) {
   $('main').classList.toggle('stale', tone === 'bad')
   $('login').hidden = !needsToken
   $('logout').hidden = !server || !token
-  const state = tone === 'good' ? LEVELS[notices[0]?.level]?.[0] : label // the worst is first
-  document.title = `${state ? `${state} · ` : ''}sc-serve · ${location.host}`
+  const outages = [...streams.values()].filter(stream => stream.in_outage).length
+  const states = tone === 'good' ? [LEVELS[notices[0]?.level]?.[0], outages && `${exact(outages)} in outage`] : [label] // the worst is first
+  document.title = [...states.filter(Boolean), 'sc-serve', location.host].join(' · ')
 }
 
 function describeProblems({ unavailable_logs, maintenance, time_ms, has_prefix }) {
