@@ -6,5 +6,5 @@ load ../../lib/common
 load healthy-jobs
 
 @test "sc-sub offers streamcast's control subprotocol, and gets only rows" {
-	service 'sc-sub -q $url/t -p --from 1 --cursor c --subprotocol streamcast.control.1' 'once out' 'cat rows'
+	service 'sc-sub -q $url/t -p --start earliest --cursor c --subprotocol streamcast.control.1' 'once out' 'cat rows'
 }
