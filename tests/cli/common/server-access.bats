@@ -137,6 +137,20 @@ check_hosts() {
 	handshake 401 /e "${offer}wrong"
 }
 
+@test "subprotocols may be offered in several header lines" {
+	offer='Sec-WebSocket-Protocol:'
+	echo 'read a-secret-of-the-test' >tokens
+	serve server --token-file tokens t
+	handshake 101 /t "$offer" "$offer other" "$offer sc.bearer.a-secret-of-the-test"
+	[[ $(header Sec-WebSocket-Protocol) == sc.bearer.a-secret-of-the-test ]]
+	handshake 101 /t "$offer sc.bearer.a-secret-of-the-test" "$offer streamcast.control.1"
+	[[ $(header Sec-WebSocket-Protocol) == streamcast.control.1 ]]
+	handshake 401 /t "$offer streamcast.control.1" "$offer sc.bearer.wrong"
+	SC_TOKEN=a-secret-of-the-test ready broker sc-broker -l :0
+	handshake 101 /e "$offer sc.bearer.a-secret-of-the-test" "$offer wsmsg"
+	[[ $(header Sec-WebSocket-Protocol) == wsmsg ]]
+}
+
 # events PATH [CURL OPTION...]: read server-sent events into events.out, up to the row 3.
 events() {
 	stop events
