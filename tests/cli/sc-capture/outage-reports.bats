@@ -84,6 +84,15 @@ share() { "${with_clock[@]}" sc-log info --json "$1" | jq -e ".recorded | debug 
 	has warnings 'damaged lines'
 }
 
+@test "info gives the length of an outage as an upper bound" {
+	seq 4 | sc-log append -q --create t
+	add_outage t start 1700000000000000 1700000001500000 '"next_offset":2'
+	add_outage t start 1700000100000000 1700000174000000 '"next_offset":3'
+	add_outage t start 1700001000000000 1700004600000001 '"next_offset":4'
+	[[ $(sc-log info t | grep -o 'for up to [^,]*' | paste -sd ,) == 'for up to 2s,for up to 1m14s,for up to 1h1m' ]]
+	script -qec 'sc-log info t' /dev/null </dev/null | grep 'BEGAN.*AT MOST'
+}
+
 @test "a resumed outage is listed as such, and causes a warning until it is confirmed" {
 	seq 3 | sc-log append -q --create t
 	add_outage t disconnect 1700000000000000 1700000001000000 '"next_offset":2,"resumed":true'
