@@ -169,3 +169,11 @@ int sc_data_parse(struct sc_data_order *order, struct sc_span frame, struct sc_d
 	ret_data->msg = value.text;
 	return 0;
 }
+
+bool sc_data_is_control(struct sc_span frame)
+{
+	struct sc_json value, kind;
+
+	return frame.len && frame.data[0] == '{' && sc_json_scan(frame, &value, nullptr) == 0 &&
+	       sc_json_get_kind(&value, "control", SC_JSON_STRING, &kind);
+}

@@ -28,5 +28,7 @@ struct sc_data_order {
 /* Checks all of it: JSON, shape, and that offsets rise. *order moves only on success. */
 int sc_data_parse(struct sc_data_order *order, struct sc_span frame, struct sc_data *ret_data,
 		struct sc_err *err);
+/* Whether FRAME is a control message, such as the mark: sc-wire(7), END OF A REPLAY. */
+bool sc_data_is_control(struct sc_span frame);
 
 #endif

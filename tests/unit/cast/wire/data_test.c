@@ -60,6 +60,15 @@ TEST(triples)
 			FAIL("'%s' does not say '%s'", err.reason, WORDS); \
 	} while (0)
 
+TEST(only_an_object_with_a_string_control_is_a_control_message)
+{
+	CHECK(sc_data_is_control(SC_SPAN("{\"end_offset\":4,\"control\":\"unknown\"}")));
+	CHECK(!sc_data_is_control(SC_SPAN("{\"control\":1}")));
+	CHECK(!sc_data_is_control(SC_SPAN("{\"control\":\"replay_end\"")));
+	CHECK(!sc_data_is_control(SC_SPAN("[1,{\"control\":\"replay_end\"}]")));
+	CHECK(!sc_data_is_control(SC_SPAN("")));
+}
+
 TEST(refusals_say_what)
 {
 	REFUSES(pair(""), "not JSON");
