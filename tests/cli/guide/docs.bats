@@ -51,6 +51,22 @@ regenerate() {
 	[[ $output == *'move this line under an option or out of the block: Mine.'* ]]
 }
 
+@test "the check of the manual's rules finds statuses, sizes, durations and releases in the wrong section" {
+	for line in 'It exits with status 65.' 'The status is 1.' 'It exits with 128+n.' 'It waits 1.5 seconds.' 'It waits for a minute.' \
+		'It waits five seconds.' 'It holds 64 MiB.' 'An earlier release did not.'; do
+		printf '%s\n' '.Sh OPTIONS' '.It Fl \-bare' 'Help.' .Pp "$line" >page
+		run -1 awk -f "$SC_TESTS/docs-plain.awk" page
+		[[ $output == "page:5: "*": $line" ]]
+	done
+}
+
+@test "the check of the manual's rules accepts generated lines, examples and HTTP statuses" {
+	printf '%s\n' '.Sh OPTIONS' '.It Fl \-contiguous' 'Exit with status 79.' .Pp 'A second capture gets status 404.' \
+		'.Ql 10 minutes ago' '.Bd -literal' 'slept 5 seconds' .Ed \
+		'.Sh LIMITS' 'A row has at most 64 MiB.' '.Sh EXIT STATUS' 'Otherwise the status is 1.' >page
+	run -0 awk -f "$SC_TESTS/docs-plain.awk" page
+}
+
 @test "every page that a page refers to exists" {
 	for page in "${pages[@]}" "$SC_ROOT"/man/guide/*.md; do
 		grep -hoP '^\.Xr \Ksc[a-z-]* [1-8]|\bsc(-[a-z0-9]+)?\([1-8](?=\))' "$page" | while IFS=' (' read -r name section; do
