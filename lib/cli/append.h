@@ -4,7 +4,7 @@
  * Owns      nothing. Descriptors of other kinds are written to, and otherwise left alone.
  * Errors    as sc_write_all; NAME is for messages.
  * Safety    any thread.
- * Source    man/sc-sub.1, "DELIVERY".
+ * Source    man/sc-read.7, "DELIVERY".
  */
 #ifndef SC_CLI_APPEND_H
 #define SC_CLI_APPEND_H

@@ -4,7 +4,7 @@
  * Owns      nothing after the call.
  * Errors    those of history/reverse.h. ERR must not be NULL.
  * Safety    the history's thread.
- * Source    man/sc.7, under --last.
+ * Source    man/sc-read.7, under --last.
  *
  * The start is searched for backwards from the end of the range, so older rows cost nothing.
  */

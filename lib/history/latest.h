@@ -5,7 +5,7 @@
  * Units     sizes in bytes; times in us.
  * Errors    those of json/jq/jq.h; SC_E_DATA above `max_bytes`; SC_E_NOMEM. The caller names the row.
  * Safety    the thread of all jq programs.
- * Source    man/sc.7, --latest.
+ * Source    man/sc-read.7, --latest.
  */
 #ifndef SC_HISTORY_LATEST_H
 #define SC_HISTORY_LATEST_H

@@ -9,7 +9,7 @@
  * Owns      its entries, until sc_outage_queue_done; a taken outage is borrowed until the next add.
  * Errors    SC_E_NOMEM.
  * Safety    one thread; no I/O.
- * Source    man/sc.7, under --outages.
+ * Source    man/sc-read.7, under --outages.
  */
 #ifndef SC_HISTORY_OUTAGE_QUEUE_H
 #define SC_HISTORY_OUTAGE_QUEUE_H

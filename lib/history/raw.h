@@ -5,7 +5,7 @@
  * Units     times in us since 1970 UTC.
  * Errors    SC_E_NOMEM; the output may then end with a part of the message.
  * Safety    one thread.
- * Source    man/sc.7, under --raw.
+ * Source    man/sc-read.7, under --raw.
  *
  * Each line of a message gets the prefix, and control characters after one are escaped, so that a feed
  * cannot forge a row or an outage.

@@ -5,7 +5,7 @@
  * Units     times in us.
  * Errors    those of json/jq/jq.h; SC_E_NOMEM.
  * Safety    the thread of all jq programs.
- * Source    man/sc.7, --unique.
+ * Source    man/sc-read.7, --unique.
  *
  * The filter knows no log: the rows of several may pass through one, with the times that order them.
  */

@@ -1,6 +1,6 @@
 """consumer_promise.py: every line reaches the consumer, whichever options and fault meet.
 
-Goal    Lines arrive in order, repeats stay within the bounds of sc-sub(1), DELIVERY, and any loss is reported.
+Goal    Lines arrive in order, repeats stay within the bounds of sc-read(7), LIMITS, and any loss is reported.
 Method  Each seed of SC_CONSUMER_SEEDS draws cases until every accepted pair of CHOICES has met. A case stores half of
         its rows, starts the job, and causes the fault while a script is at a random line, or else as the other half is
         sent. A job that ends is started again. jq computes the expected lines from the messages that were sent.
@@ -231,7 +231,7 @@ class Trial:
         until(self.job.has_ended, "the reader notices")
         self.check_run()
         self.job.open_gate()
-        if self.case.sink == "pipe":  # sc-sub(1): at a stop condition, a line is finished as soon as it is read
+        if self.case.sink == "pipe":  # sc-read(7): at a stop condition, a line is finished as soon as it is read
             self.resume_max += self.case.count or self.case.reader == "catchup"
         self.job.start()
 

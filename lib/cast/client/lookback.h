@@ -6,7 +6,7 @@
  *
  * Owns      nothing; the query must outlive it.
  * Errors    SC_E_USAGE if the server has no lookups.
- * Source    man/sc.7, --unique.
+ * Source    man/sc-read.7, --unique.
  */
 #ifndef SC_CAST_CLIENT_LOOKBACK_H
 #define SC_CAST_CLIENT_LOOKBACK_H

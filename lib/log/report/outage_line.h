@@ -3,7 +3,7 @@
  *
  * Errors    SC_E_NOMEM; SC_E_DATA for a malformed line.
  * Safety    any thread; no I/O.
- * Source    man/sc.7, under --outages.
+ * Source    man/sc-read.7, under --outages.
  */
 #ifndef SC_LOG_REPORT_OUTAGE_LINE_H
 #define SC_LOG_REPORT_OUTAGE_LINE_H
