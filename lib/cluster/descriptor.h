@@ -2,7 +2,7 @@
  * cluster/descriptor.h: store.json, which marks a prefix in a bucket as a store that nodes share.
  *
  * Only the name in a descriptor ever changes. All data is below data/ID/, so an import can prepare a
- * store under a new ID and publish it with one write. sc-streams(5) describes the layout.
+ * store under a new ID and publish it with one write. lib/formats.md describes the layout.
  *
  * Errors    those of store/store.h; SC_E_CONFIG for a store or a prefix that cannot be used.
  * Safety    any number of machines may create or import at once; one of them wins.

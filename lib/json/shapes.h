@@ -1,7 +1,7 @@
 /*
  * json/shapes.h: rows reduced to the parts that can change an inference.
  *
- * Source    man/sc-format.5, `shapes`. Segments store the result.
+ * Source    lib/formats.md, `shapes`. Segments store the result.
  *
  * An inferred schema depends on the order of the rows, so two schemas cannot be merged. But a value
  * changes nothing if an earlier one at the same path was of the same class. Without those values, the

@@ -8,7 +8,7 @@
  * Units     offsets count rows from 1.
  * Errors    as log/log.h.
  * Safety    the thread of the log's handle.
- * Source    man/sc-format.5, "LOST ROWS".
+ * Source    lib/formats.md, "Lost rows".
  *
  * A trim counts only the lost rows below the floor as discarded. After a loss beyond the last valid
  * anchor, a rebuild starts a journal whose anchor counts those rows, from index.state or else by their

@@ -8,7 +8,7 @@
  * Owns      the descriptor is the log's: log->state_fd.
  * Errors    as log/log.h.
  * Safety    reading: any time, beside a writer. Writing: under the index's lock.
- * Source    sc-format(5).
+ * Source    lib/formats.md, "The index".
  */
 #ifndef SC_LOG_RECORD_H
 #define SC_LOG_RECORD_H

@@ -7,7 +7,7 @@
  * Owns      its entries, threads and children, from init to done.
  * Safety    one per process, in the main thread, after sc_stop_begin. No two hooks run at once. The
  *           callbacks in round.store must be safe in any thread.
- * Source    man/sc-seal.1, "Rounds", "Stalls" and --watch.
+ * Source    man/sc-seal.1, --watch and "LIMITS".
  */
 #ifndef SC_MAINTAIN_SCHEDULE_H
 #define SC_MAINTAIN_SCHEDULE_H

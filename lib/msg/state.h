@@ -2,7 +2,7 @@
  * msg/state.h: what a broker held when it stopped, as a file.
  *
  * Owns      nothing; the descriptor of a lock is the caller's.
- * Units     as in man/sc-wsmsg.7, "STATE".
+ * Units     as in lib/formats.md, "The state file of sc-broker".
  * Errors    SC_E_DATA for a file that is damaged or of another version; SC_E_IO, SC_E_NOAUTH,
  *           SC_E_CANTCREAT, SC_E_NOMEM; SC_E_BUSY while another process has the lock; the file is
  *           named.

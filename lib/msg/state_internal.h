@@ -5,7 +5,7 @@
  * Units     bytes.
  * Errors    none.
  * Safety    constants.
- * Source    man/sc-wsmsg.7, "STATE"; CRC-32 of IEEE 802.3.
+ * Source    lib/formats.md, "The state file of sc-broker"; CRC-32 of IEEE 802.3.
  *
  * The file is a row of msgpack arrays, each with its kind in front:
  *	["wsmsg-state", 1, wall_ms]

@@ -4,7 +4,7 @@
  * Owns      its input and timer; not the descriptor or the output.
  * Errors    SC_E_DATA (an invalid acknowledgement), SC_E_IO (errnum EPIPE at end of file).
  * Safety    the loop's thread.
- * Source    man/sc-sub.1, under --ack-fd.
+ * Source    man/sc-read.7, under --ack-fd.
  *
  * A filter can give a row several lines. Some consumers acknowledge each of them, and others the row,
  * so its first acknowledgement leaves such a row open. It is finished by an acknowledgement for each

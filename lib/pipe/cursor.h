@@ -6,7 +6,7 @@
  * Errors    SC_E_IO, SC_E_CANTCREAT, SC_E_NOAUTH, SC_E_DATA, SC_E_REFUSED, the file named.
  * Safety    one thread; two processes on one file: the lock of sc_cursor_open keeps the second out
  *           (SC_E_BUSY).
- * Source    streamcast-wire 12; man/sc-sub.1, "THE CURSOR FILE".
+ * Source    streamcast-wire 12; man/sc-read.7, "THE CURSOR FILE".
  *
  * The file holds decimal digits and nothing else. It changes atomically and only moves forward.
  *

@@ -5,7 +5,7 @@
  * Units     offsets count rows from 1.
  * Errors    SC_E_PARTIAL: the command failed; which offsets it had, and how it ended.
  * Safety    the loop's thread.
- * Source    sh(1), net/loop/child.h; man/sc-sub.1, "DELIVERY".
+ * Source    sh(1), net/loop/child.h; man/sc-read.7, "DELIVERY".
  *
  * The command gets the lines on its standard input, and SC_FIRST_OFFSET and SC_OFFSET (the last) in
  * its environment. Its lines are finished when it ends with status 0, whether it read them or not.

@@ -7,7 +7,7 @@
  * Owns      nothing. It may replace FD and standard error.
  * Errors    SC_E_IO.
  * Safety    the loop's thread, which a check can block for a second after a deletion.
- * Source    man/sc-sub.1, "DELIVERY".
+ * Source    man/sc-read.7, "DELIVERY".
  */
 #ifndef SC_PIPE_PRINTED_H
 #define SC_PIPE_PRINTED_H

@@ -7,7 +7,7 @@
  * Errors    SC_E_IO (errnum EPIPE: the reader has left), SC_E_PARTIAL (the command failed),
  *           SC_E_DATA (a bad acknowledgement).
  * Safety    the loop's thread.
- * Source    man/sc-sub.1, "DELIVERY".
+ * Source    man/sc-read.7, "DELIVERY".
  *
  * Three manners of finishing a line:
  *   output     the reader of the pipe has taken it and gone on to the next (pipe/output.h)

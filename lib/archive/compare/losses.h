@@ -3,7 +3,7 @@
  *
  * Errors    as archive/archive.h.
  * Safety    the thread of the log's handle. All but the first two functions need the seal lock.
- * Source    man/sc-seal.1, "DAMAGE".
+ * Source    man/sc-recovery.7, "DAMAGE".
  */
 #ifndef SC_ARCHIVE_COMPARE_LOSSES_H
 #define SC_ARCHIVE_COMPARE_LOSSES_H

@@ -3,7 +3,7 @@
  *
  * Errors    as archive/archive.h. Damaged and missing pieces are no error.
  * Safety    inside lib/archive only, for a handle with a log.
- * Source    man/sc-seal.1, "DAMAGE".
+ * Source    man/sc-recovery.7, "DAMAGE".
  */
 #ifndef SC_ARCHIVE_OWNER_REBUILD_H
 #define SC_ARCHIVE_OWNER_REBUILD_H

@@ -6,7 +6,7 @@
  *
  * Errors    those of archive/archive.h.
  * Safety    the thread of the handle, which was opened for a log.
- * Source    man/sc-seal.1, "DAMAGE".
+ * Source    man/sc-recovery.7, "DAMAGE".
  */
 #ifndef SC_ARCHIVE_OWNER_VERIFY_H
 #define SC_ARCHIVE_OWNER_VERIFY_H

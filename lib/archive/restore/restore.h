@@ -9,7 +9,7 @@
  * Safety    may be killed at any instruction: until it has returned there is no log, every other
  *           program refuses what is there, and the next call goes on with it. From the take-over on
  *           the machine that had the archive cannot write there.
- * Source    man/sc-format.5, "Restore".
+ * Source    lib/formats.md, "Restore".
  */
 #ifndef SC_ARCHIVE_RESTORE_RESTORE_H
 #define SC_ARCHIVE_RESTORE_RESTORE_H

@@ -5,7 +5,7 @@
  * Units     as in archive/restore/restore.h.
  * Errors    as in archive/restore/restore.h.
  * Safety    inside lib/archive only.
- * Source    man/sc-format.5, "Restore".
+ * Source    lib/formats.md, "Restore".
  */
 #ifndef SC_ARCHIVE_RESTORE_RESTORE_INTERNAL_H
 #define SC_ARCHIVE_RESTORE_RESTORE_INTERNAL_H

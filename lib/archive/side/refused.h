@@ -6,7 +6,7 @@
  *
  * Errors    as archive/archive.h. A damaged object is a warning, so that it never prevents a restore.
  * Safety    the thread of the archive's handle, beside captures and recoveries.
- * Source    man/sc-format.5, "ARCHIVE".
+ * Source    lib/formats.md, "Set-aside messages".
  */
 #ifndef SC_ARCHIVE_SIDE_REFUSED_H
 #define SC_ARCHIVE_SIDE_REFUSED_H

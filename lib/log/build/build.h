@@ -9,7 +9,7 @@
  * Errors    as log/log.h. SC_E_CANTCREAT: something else is at the path. SC_E_BUSY: another build
  *           runs there. SC_E_DATA: a block or segment does not fit.
  * Safety    one thread.
- * Source    man/sc-format.5, "Restore".
+ * Source    lib/formats.md, "Restore".
  */
 #ifndef SC_LOG_BUILD_BUILD_H
 #define SC_LOG_BUILD_BUILD_H

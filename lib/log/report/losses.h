@@ -8,7 +8,7 @@
  * Owns      its ranges, until sc_losses_done. Zero it before the first use.
  * Errors    as log/report/outages.h.
  * Safety    the thread of the log's handle.
- * Source    man/sc-seal.1, "DAMAGE".
+ * Source    man/sc-recovery.7, "DAMAGE".
  */
 #ifndef SC_LOG_REPORT_LOSSES_H
 #define SC_LOG_REPORT_LOSSES_H

@@ -5,7 +5,7 @@
  * Units     offsets count rows from 1; sizes in bytes.
  * Errors    as log/seal/seal.h, and those of the source.
  * Safety    as log/seal/seal.h.
- * Source    man/sc-format.5, "LOST ROWS".
+ * Source    lib/formats.md, "Lost rows".
  *
  * A repair writes segments from the intact local rows and those of the other copy, linked to the
  * hashes of the local neighbours.

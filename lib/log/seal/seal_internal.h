@@ -5,7 +5,7 @@
  * Units     as in log/seal/seal.h.
  * Errors    as in log/seal/seal.h.
  * Safety    inside lib/log only.
- * Source    man/sc-format.5, "Sealing".
+ * Source    lib/formats.md, "Sealing".
  */
 #ifndef SC_LOG_SEAL_SEAL_INTERNAL_H
 #define SC_LOG_SEAL_SEAL_INTERNAL_H

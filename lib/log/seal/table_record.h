@@ -4,7 +4,7 @@
  *
  * Errors    SC_E_DATA for a corrupt file; those of base/file.h.
  * Safety    any process may read; the writer holds LOG/table.lock.
- * Source    man/sc-seal.1, FILES.
+ * Source    lib/formats.md, "Settings of the table".
  */
 #ifndef SC_LOG_SEAL_TABLE_RECORD_H
 #define SC_LOG_SEAL_TABLE_RECORD_H

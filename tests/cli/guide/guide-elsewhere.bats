@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
-# The advice and the limits that sc-log(1) and sc-upgrade(7) give for mounts, copies and moves. cli/common/mount-* tests the guarantees.
+# The advice and the limits that sc-log(1), sc-recovery(7) and sc-upgrade(7) give for mounts, copies and moves.
+# cli/common/mount-* tests the guarantees.
 
 load ../../lib/common
 load ../../lib/mounts
