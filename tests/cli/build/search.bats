@@ -20,7 +20,7 @@ commit() { git -c user.name=t -c user.email=t@example.org commit -q --allow-empt
 	git init -q
 	commit one
 	tests/search.sh 0 | sort >first
-	[[ $(grep -c '^ok ' first) == 10 ]]
+	[[ $(grep -c '^ok ' first) == 11 ]]
 	tests/search.sh 0 | sort | cmp - first
 	commit two
 	tests/search.sh 0 | sort >second
@@ -36,7 +36,7 @@ commit() { git -c user.name=t -c user.email=t@example.org commit -q --allow-empt
 			[ "$(wc -l <"$calls")" -lt 3 ] || { echo "found by $*"; exit 1; }' >>"tests/$generator"
 	done
 	run -1 tests/search.sh 60 100
-	[[ $(grep -c '^FAIL ' <<<"$output") == 10 && $(cat calls* | wc -l) == 30 ]]
+	[[ $(grep -c '^FAIL ' <<<"$output") == 11 && $(cat calls* | wc -l) == 33 ]]
 	[[ $output == *$'FAIL tests/model/run 110-114\n     | found by 110-114'* ]]
 	[[ $output == *'FAIL SC_CHAIN_SEEDS=104-105 tests/run.sh fault/outage_chain'* ]]
 }
@@ -44,7 +44,7 @@ commit() { git -c user.name=t -c user.email=t@example.org commit -q --allow-empt
 @test "one failed test fails the search, and the others still run" {
 	echo 'exit 255' >>tests/model/run
 	run -1 tests/search.sh 0 1
-	[[ $(grep -c '^ok ' <<<"$output") == 9 && $output == *'FAIL tests/model/run 1-5'* ]]
+	[[ $(grep -c '^ok ' <<<"$output") == 10 && $output == *'FAIL tests/model/run 1-5'* ]]
 }
 
 @test "a budget that is not a whole number is refused" {
