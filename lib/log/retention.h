@@ -5,7 +5,7 @@
  * Units     sizes in bytes; ages in us.
  * Errors    as log/log.h.
  * Safety    the thread of the log's handle.
- * Source    man/sc-seal.1, "RETENTION"; lib/formats.md, "Settings".
+ * Source    lib/formats.md, "Settings"; man/sc-seal.1, "RETENTION".
  */
 #ifndef SC_LOG_RETENTION_H
 #define SC_LOG_RETENTION_H

@@ -5,7 +5,7 @@
  * Units     sizes and positions in bytes; offsets count rows from 1; times in us since 1970 UTC.
  * Errors    parse and check answer with a bool; any bytes are safe input.
  * Safety    pure functions, any thread.
- * Source    man/sc-format.5, "Blocks"; lib/formats.md, "Extensions".
+ * Source    lib/formats.md, "Extensions"; man/sc-format.5, "Blocks".
  */
 #ifndef SC_LOG_FORMAT_BLOCK_H
 #define SC_LOG_FORMAT_BLOCK_H
