@@ -143,7 +143,7 @@ set_up_service() {
 	"${service[@]}" sc-seal lib/t --force --archive backups
 	seq 10 12 | "${service[@]}" sc-log append -q lib/t
 	"${service[@]}" sc-seal lib/t --force --archive backups --keep-rows 1
-	serve server lib/t --archive backups
+	serve server lib/t --archive backups --no-auth
 	for reader in 'sc-catchup backups/t' "sc-sub $url/t --catch-up --from 1 --until-end"; do
 		# shellcheck disable=SC2086 # it has arguments
 		run -77 "${stranger[@]}" $reader
