@@ -18,26 +18,34 @@ struct rebuild {
 	bool complete;
 };
 
-static bool is_same_fact(const struct sc_ext *a, const struct sc_ext *b)
+/* The order of a log's checkpoint, so that the segment gets the bytes of the lost one. */
+static int compare_facts(const struct sc_ext *a, const struct sc_ext *b)
 {
 	if (a->kind != b->kind)
-		return false;
-	return a->kind == SC_EXT_NOTE ? sc_span_equal(a->note.name, b->note.name)
-				      : sc_span_equal(a->name, b->name);
+		return (int)a->kind - (int)b->kind;
+	return a->kind == SC_EXT_NOTE ? sc_span_compare(&a->note.name, &b->note.name)
+				      : sc_span_compare(&a->name, &b->name);
 }
 
-static void forget_fact(struct sc_bytes *facts, const struct sc_ext *fact)
+/* Puts FACT, which is encoded as BYTES, in its place, where it replaces an earlier value. */
+static int set_fact(struct sc_bytes *facts, const struct sc_ext *fact, struct sc_span bytes)
 {
 	struct sc_span rest = sc_bytes_span(facts);
+	size_t at = 0, old_len = 0, tail_len;
 	struct sc_ext old;
+	int order = 1;
 
-	for (size_t at = 0; sc_ext_next(&rest, &old); at = facts->len - rest.len) {
-		if (is_same_fact(&old, fact)) {
-			memmove(facts->data + at, rest.data, rest.len);
-			facts->len = at + rest.len;
-			return;
-		}
-	}
+	while (sc_ext_next(&rest, &old) && (order = compare_facts(fact, &old)) > 0)
+		at = facts->len - rest.len;
+	if (order == 0)
+		old_len = facts->len - rest.len - at;
+	if (bytes.len > old_len && sc_bytes_reserve(facts, bytes.len - old_len) < 0)
+		return -1;
+	tail_len = facts->len - at - old_len;
+	memmove(facts->data + at + bytes.len, facts->data + at + old_len, tail_len);
+	memcpy(facts->data + at, bytes.data, bytes.len);
+	facts->len = at + bytes.len + tail_len;
+	return 0;
 }
 
 static int learn_facts(struct sc_bytes *facts, struct sc_span exts, struct sc_err *err)
@@ -47,8 +55,7 @@ static int learn_facts(struct sc_bytes *facts, struct sc_span exts, struct sc_er
 	for (const char *start = exts.data; sc_ext_next(&exts, &ext); start = exts.data) {
 		if (ext.kind == SC_EXT_ANCHOR || ext.kind == SC_EXT_SCHEMA)
 			continue;
-		forget_fact(facts, &ext);
-		if (sc_bytes_put(facts, start, (size_t)(exts.data - start)) < 0)
+		if (set_fact(facts, &ext, sc_span(start, (size_t)(exts.data - start))) < 0)
 			return sc_err_nomem(err, TRIED);
 	}
 	return 0;
