@@ -118,7 +118,7 @@ def compare(b: Any, ours: list[str], theirs: list[str], clock: int, rounds: int 
 
 
 def bench_string_search(b: Any, record: Report, missing: Report) -> None:
-    """ripgrep decompresses in a child process, whose CPU time is included."""
+    """ripgrep decompresses in a child process, whose CPU time is included. With one thread, it keeps the files in order."""
     for name, make_line, rows in (("journal", journal_entry, 200_000), ("text", request, 1_000_000)):
         what = f"search of all strings, {name}, CPU ms"
         if why := why_missing("ripgrep"):
@@ -126,7 +126,7 @@ def bench_string_search(b: Any, record: Report, missing: Report) -> None:
             continue
         rng = random.Random(1)
         log = sealed_log(b, f"everyday-{name}", write_lines(b.path("lines"), (make_line(rng) for _ in scaled(rows))))
-        rg, env = unpacked("ripgrep", "usr/bin/rg", "-z", "-i", "--no-filename", "error", *segments(log))
+        rg, env = unpacked("ripgrep", "usr/bin/rg", "-z", "-i", "-j1", "--no-filename", "error", *segments(log))
         theirs = ["env", f"LD_LIBRARY_PATH={env['LD_LIBRARY_PATH']}", *rg]
         record(what, "ms", *compare(b, [b.prog("sc-log"), "read", log, "--where", SEARCH], theirs, CPU), "rg -z", 3, "less")
 
