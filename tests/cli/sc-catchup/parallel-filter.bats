@@ -106,7 +106,8 @@ pick() {
 	local slow='select(.n < 6000 or ((.pad[:300] | explode) as $a | [$a[] as $x | $a[] | . + 1] | length > 0))'
 
 	start reader bash -c 'exec sc-catchup t -q -c cursor --filter "$0" > >(sleep 0.25; cat)' "$slow"
-	wait_for has reader.out '[6001,'
+	# The filter runs up to 2,500 rows ahead of a paced pipe, which gets only a page for each slow row.
+	wait_for has reader.out '[3600,'
 	stop reader
 	[[ $ended -eq 143 ]]
 	wait_for has reader.out "[$(head -n 1 cursor),"
