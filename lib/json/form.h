@@ -21,7 +21,7 @@
 struct sc_form {
 	const struct sc_encoding *encoding; /* if set, no line of the input is usable: stop */
 	bool started;
-	bool text;   /* a line has been wrapped as text */
+	bool text;   /* a line has been wrapped as text, so blank lines are text too */
 	bool wraps;  /* the caller would wrap text */
 	bool warned;
 	uint64_t accepted; /* nonempty lines that were not refused, including the current one */
