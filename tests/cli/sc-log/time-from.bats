@@ -103,6 +103,45 @@ is_empty() { [[ $(sc-log info --json "$1" | jq .rows) == 0 ]]; }
 	[[ $(seconds ordered) == '1 1 2 1000 1001' ]]
 }
 
+@test "a second import of a short file is refused, and the advice stores only its new lines" {
+	messages - 1 1 3 2 5 >old
+	messages 6 >new
+	messages 1 | import .t t
+	import .t t <old
+	run -65 import .t t <old
+	[[ $output == *'already has, from offset 2'*'only the lines that are new'* && $output != *'tail -n'* ]]
+	sc-seal -q --force t
+	run -65 import .t --skip-bad bad t < <(cat old new)
+	[[ ! -s bad ]]
+	import .t t <new
+	[[ $(seconds t) == '1 1 1 1 3 3 5 6' ]]
+}
+
+@test "so it is with a schema, with --mirror, and if the rows need several commits" {
+	seq 300000 | awk '{ printf "{ \"t\": %.4f }\n", 1700000000 + $1 / 10000 }' >old
+	import .t --evolve typed <old
+	run -65 import .t --evolve typed <old
+	[[ $output == *'already has, from offset 1'* ]]
+	sed -E 's/.*: (.*) .*/[null,"\1",&]/' old >timed
+	sc-log append -q --create --mirror mirror <timed
+	run -65 sc-log append -q --mirror mirror <timed
+	[[ $output == *'already has, from offset 1'* ]]
+	[[ $(sc-log info --json typed | jq .rows) == 300000 && $(sc-log info --json mirror | jq .rows) == 300000 ]]
+}
+
+@test "files that meet between equal lines are imported, and so are the rows that a cursor repeats" {
+	messages 1 2 2 | import .t t
+	messages 2 2 3 | import .t t
+	messages 2 4 | import .t t
+	[[ $(seconds t) == '1 2 2 2 2 3 3 4' ]]
+	messages 1 2 | sc-log append -q --create raw
+	for cursor in first lost; do
+		sc-log read raw -c $cursor | import .t piped
+		sc-log read raw -c $cursor.exec --exec-rows 9 --exec 'sc-log append -q --create --time-from .t run'
+	done
+	[[ $(seconds piped) == '1 2 2 2' && $(seconds run) == '1 2 2 2' ]]
+}
+
 @test "a time that cannot be read names its line, and the rows before it stay" {
 	for time in '"noon"' '"5m"' '"01/02/2024"' '""' 12 false '{}' 99999999999 '"2023-02-30T00:00:00Z"'; do
 		rm -rf t skipped bad
@@ -144,6 +183,13 @@ is_empty() { [[ $(sc-log info --json "$1" | jq .rows) == 0 ]]; }
 	import '."$text" | capture("\\[(?<t>[^]]+)").t' --wrap t <old
 	prints <(head -n 2 old) sc-log read t --raw --until '2024-01-01 10:00 UTC'
 	prints old sc-log read t --raw
+}
+
+@test "a blank line of a text gets the previous time, whatever the program would give" {
+	printf '%s\n' '1700000001 failed' '' '1700000002 ok' >old
+	import '."$text"[:10]' --wrap t <old
+	prints old sc-log read t --raw
+	[[ $(seconds t) == '1 1 2' ]]
 }
 
 @test "a bad time in a line of text is not blamed on the line's form" {
