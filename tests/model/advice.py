@@ -100,7 +100,7 @@ def put_back_files(r: Refusal):
 
 
 def cut_journal(r: Refusal):
-    """sc-log(1) describes how to give up the rest of a damaged journal."""
+    """Gives up the rest of a damaged journal."""
 
     def act() -> str:
         intact = len(b"".join(files.blocks(Path(path).read_bytes())))
