@@ -144,9 +144,11 @@ int sc_sql_file_open(struct sc_sql *sql, size_t index, const char *query, struct
 				 .select = SC_DB_TEXT };
 	int rc;
 
+	pthread_mutex_lock(&sql->terminal);
 	*view = (struct sc_sql_view){ .sql = sql,
 				      .name = input->name,
 				      .renames.max = SIZE_MAX / 2 };
+	pthread_mutex_unlock(&sql->terminal);
 	snprintf(view->function, sizeof(view->function), "sc_file_%zu", index + 1);
 	rc = sc_sql_source_open(&f, err);
 	if (rc == 0)

@@ -156,11 +156,13 @@ int sc_sql_rows_register(struct sc_sql_file *f, size_t count, struct sc_err *err
 	struct sc_sql_view *view = f->view;
 
 	view->segment_offsets = count;
+	pthread_mutex_lock(&f->sql->terminal);
 	view->rows = (struct sc_rows){ .place = f->location,
 				       .columns = view->file_columns,
 				       .json_alias = "JSON",
 				       .db = f->sql->db,
 				       .owner = view };
+	pthread_mutex_unlock(&f->sql->terminal);
 	sc_db_putf(&f->select, " FROM %s(1, %zu)", view->function, count + 1);
 	return sc_rows_define(&view->rows, view->function, sc_rows_bind, init_scan, next_chunk,
 			      err);
