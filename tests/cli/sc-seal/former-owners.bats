@@ -120,6 +120,7 @@ take_over_until_sync() { # N DIRECTORY: it is killed before its Nth sync there
 	run -0 --separate-stderr sc-seal t -A A --take-over
 	[[ $stderr == *'offsets from 1048580 on'* ]]
 	eval "$(grep -o 'sc-seal t .*--jump [0-9]*' <<<"$stderr")"
+	sc-seal t -A A --json | jq -e '.unsealed == null'
 	add 4 4
 	equal "$(sc-catchup A/t --last 1)" '[2097156,4]'
 }
