@@ -188,6 +188,7 @@ usage() { # STATUS WORDS ARGUMENT...
 	usage 79 "cannot trim stream '/v1/stream/chat/1': the offset is past the end of the stream, 0000000000000000_0000000000000014" \
 		trim data /v1/stream/chat/1 0000000000000000_0000000000000099
 	run -66 --separate-stderr sc-streams trim data /v1/stream/none 0000000000000000_0000000000000000
+	[[ $stderr == *'whole path, as sc-streams ls prints it'* ]]
 	sc-streams seal data /v1/stream/chat
 	ask 409 -X PUT "$base/chat/.new"
 	put other
