@@ -4,6 +4,9 @@
  * The times of a longer one go back too far. Within that margin, an older time proves nothing, and
  * neither does one equal row, since two files may meet between equal lines. The evidence is that the
  * log ends with the rows with which the input begins.
+ *
+ * Only a file is examined. A pipe may lead from a reader with a cursor, which repeats rows after a
+ * crash, and whose job must continue.
  */
 #include <inttypes.h>
 
@@ -52,12 +55,6 @@ static uint64_t find_match(struct sc_reader *reader, const struct sc_batch *b, i
 	return rc == 0 ? m.offset : 0;
 }
 
-/* A reader with a cursor repeats rows after a crash, which must not stop its job. */
-void sc_intake_begin_import(struct sc_intake *in, int64_t first_us)
-{
-	in->first_us = in->is_paced || in->has_rows ? 0 : first_us;
-}
-
 /* Rows that cannot be read are no evidence, and must not stop an append. */
 int sc_intake_check_reimport(struct sc_intake *in, const struct sc_batch *b, struct sc_err *err)
 {
@@ -66,7 +63,7 @@ int sc_intake_check_reimport(struct sc_intake *in, const struct sc_batch *b, str
 	struct sc_log_state state;
 	uint64_t offset;
 
-	if (in->committed || !in->first_us)
+	if (!in->from_file || !in->first_us || in->committed || b->count < 2)
 		return 0;
 	if (sc_log_state(log, &state, NULL) < 0 || in->first_us >= state.last_us ||
 	    sc_log_offset_at(log, in->first_us, &offset, NULL) < 0 ||

@@ -111,7 +111,8 @@ is_empty() { [[ $(sc-log info --json "$1" | jq .rows) == 0 ]]; }
 	run -65 import .t t <old
 	[[ $output == *'already has, from offset 2'*'only the lines that are new'* && $output != *'tail -n'* ]]
 	sc-seal -q --force t
-	run -65 import .t --skip-bad bad t < <(cat old new)
+	cat old new >grown
+	run -65 import .t --skip-bad bad t <grown
 	[[ ! -s bad ]]
 	import .t t <new
 	[[ $(seconds t) == '1 1 1 1 3 3 5 6' ]]
@@ -130,13 +131,16 @@ is_empty() { [[ $(sc-log info --json "$1" | jq .rows) == 0 ]]; }
 }
 
 @test "files that meet between equal lines are imported, and so are the rows that a cursor repeats" {
-	messages 1 2 2 | import .t t
-	messages 2 2 3 | import .t t
-	messages 2 4 | import .t t
-	[[ $(seconds t) == '1 2 2 2 2 3 3 4' ]]
+	for times in '1 2 2' '2 2 3' '2 4'; do
+		# shellcheck disable=SC2086 # a list
+		messages $times >file
+		import .t t <file
+		import .t --batch-rows 1 singly <file
+	done
+	[[ $(seconds t) == '1 2 2 2 2 3 3 4' && $(seconds singly) == "$(seconds t)" ]]
 	messages 1 2 | sc-log append -q --create raw
 	for cursor in first lost; do
-		sc-log read raw -c $cursor | import .t piped
+		sc-log read raw -c $cursor --payload | jq -c . | import .t piped
 		sc-log read raw -c $cursor.exec --exec-rows 9 --exec 'sc-log append -q --create --time-from .t run'
 	done
 	[[ $(seconds piped) == '1 2 2 2' && $(seconds run) == '1 2 2 2' ]]
