@@ -81,7 +81,10 @@ struct sc_program {
 	const char
 		*partial; /* what status 1 says here, where it is not that a part was done; NULL */
 	const char *monitor_verb; /* the subcommand that exits as a Nagios plugin does; NULL */
+	const char *input_verb;   /* the subcommand that gets SC_INPUT_ADVICE for an extra operand; NULL */
 };
+
+#define SC_INPUT_ADVICE "rows come from standard input, so write <FILE, or pipe in `zcat -f FILE...`"
 
 int sc_program_main(const struct sc_program *program, int argc, char **argv);
 /* When that was called, before it parsed any option such as a time of "now". */
@@ -94,9 +97,13 @@ int64_t sc_program_started_us(void);
 	{ \
 		static const struct sc_verb verb = { NULL,    OPERANDS, MIN,          MAX, \
 						     PURPOSE, OPTIONS,  sizeof(OPTS), RUN }; \
-		static const struct sc_program program = { NAME,     PURPOSE, DESCRIPTION, \
-							   &verb,    1,       EXAMPLES, \
-							   STATUSES, false,   NULL,        NULL }; \
+		static const struct sc_program program = { .name = NAME, \
+							   .purpose = PURPOSE, \
+							   .description = DESCRIPTION, \
+							   .verbs = &verb, \
+							   .verb_count = 1, \
+							   .examples = EXAMPLES, \
+							   .statuses = STATUSES }; \
 		return sc_program_main(&program, argc, argv); \
 	}
 

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "base/file.h"
+#include "cli/program.h"
 #include "log/directory.h"
 #include "net/url.h"
 
@@ -27,8 +28,8 @@ static int refuse_directory(const char *program, const char *path, struct sc_err
 			   SC_WORD(path));
 }
 
-int sc_urls_from_operands(const char *program, char *const *operands, struct sc_urls *ret_urls,
-			  struct sc_err *err)
+int sc_urls_from_operands(const char *program, bool reads_rows, char *const *operands,
+			  struct sc_urls *ret_urls, struct sc_err *err)
 {
 	size_t count = 1;
 
@@ -45,7 +46,8 @@ int sc_urls_from_operands(const char *program, char *const *operands, struct sc_
 		/* More likely a file name or an option's value than a mistyped URL. */
 		sc_err_set(err, SC_E_USAGE, "cannot start", "unexpected argument '%s'",
 			   operands[count]);
-		return sc_err_next(err, "see '%s -h'", program);
+		return reads_rows ? sc_err_next(err, SC_INPUT_ADVICE)
+				  : sc_err_next(err, "see '%s -h'", program);
 	}
 	*ret_urls = (struct sc_urls){ (const char *const *)operands, count };
 	return 0;

@@ -17,9 +17,9 @@ struct sc_urls {
 	size_t count;
 };
 
-/* OPERANDS ends with NULL and is borrowed. PROGRAM is named in errors. */
-int sc_urls_from_operands(const char *program, char *const *operands, struct sc_urls *ret_urls,
-			  struct sc_err *err);
+/* OPERANDS ends with NULL and is borrowed. PROGRAM and whether it reads rows affect only the errors. */
+int sc_urls_from_operands(const char *program, bool reads_rows, char *const *operands,
+			  struct sc_urls *ret_urls, struct sc_err *err);
 /* As sc_protocol_choose. Several URLs must also agree in protocol, path and query, and differ in
  * their servers. */
 int sc_urls_check(const struct sc_urls *urls, enum sc_protocol said, const char *option,

@@ -119,20 +119,20 @@ static const struct sc_verb one_verb = { NULL,    "WHAT...",           1,  2, "o
 static const struct sc_program one = { "sc-one",  "one thing", "It does one thing.",
 				       &one_verb, 1,           examples,
 				       statuses,  false,       "half of it is done",
-				       NULL };
+				       NULL,      NULL };
 static const struct sc_verb many_verbs[] = {
 	{ "read", "LOG", 1, 1, "print rows", options, sizeof(struct opts), run },
 	{ "append", "LOG", 1, 1, "append rows", append_options, sizeof(struct opts), run },
 	{ "info", "", 0, 0, "say something", NULL, sizeof(struct sc_common), run },
 };
-static const struct sc_program many = {
-	"sc-many", "many things", "It does many.", many_verbs, 3,
-	examples,  statuses,      false,           NULL,       NULL
-};
+static const struct sc_program many = { "sc-many", "many things", "It does many.", many_verbs, 3,
+					examples,  statuses,      false,           NULL,       NULL,
+					NULL };
 /* The same, with a verb that is meant where none is named. */
-static const struct sc_program meant = { "sc-meant", "many things", "It does many.", many_verbs,
-					 3,          examples,      statuses,        true,
-					 NULL,       NULL };
+static const struct sc_program meant = {
+	"sc-meant", "many things", "It does many.", many_verbs, 3, examples, statuses, true, NULL,
+	NULL,       NULL
+};
 
 static struct {
 	int status;
