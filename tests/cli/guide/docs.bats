@@ -117,7 +117,7 @@ regenerate() {
 			[[ $flag == --no-* ]] && flag=--${flag#--no-}
 			[[ $flag == @(--name|--unbuffered|--profile|--icsv|--ojsonl|--cflags|--libs|--static|--now|--address|--port) ]] && continue # a placeholder; flags of jq, aws, mlr, pkg-config, systemctl and websocketd
 			[[ $flag == @(--python|--obscure|--include|--exclude|--delete-after|--pager|--tail|--after-cursor|--strip-components) ]] && continue # of protoc, rclone, journalctl and tar
-			[[ $flag == @(--foreground|--block-signal|--rm) ]] && continue # of timeout, env and docker
+			[[ $flag == @(--foreground|--block-signal|--rm|--line-buffered) ]] && continue # of timeout, env, docker and grep
 			[[ $flag == @(--failed|--user|--crlf|--mail-from|--mail-rcpt) ]] && continue # of systemctl and curl
 			[[ $flag == @(--append|--delete|--modify-window) ]] && continue # of rsync
 			grep -qx -- "$flag" all.flags || echo "$name: $flag"

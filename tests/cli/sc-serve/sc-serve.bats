@@ -174,8 +174,8 @@ P
 	start sub sc-sub "$url/live"
 	wait_for sh -c "curl -s http://127.0.0.1:$port/stats | jq -e '.streams[0].subscribers == 1'"
 	say server '{"a":0.10}' '[7,{"b":1}]' '[null,2]' 'text' '' "\"$(printf '%0200d' 0)\"" '"last"'
-	wait_for lines sub.out 5
-	[[ $(cat sub.out) == $'[null,{"a":0.10}]\n[null,[7,{"b":1}]]\n[null,[null,2]]\n[null,{"$text":"text"}]\n[null,"last"]' ]]
+	wait_for lines sub.out 6
+	[[ $(cat sub.out) == $'[null,{"a":0.10}]\n[null,[7,{"b":1}]]\n[null,[null,2]]\n[null,{"$text":"text"}]\n[null,{"$text":""}]\n[null,"last"]' ]]
 	has server.err 'a line of standard input was skipped'
 	close_input server
 	await server
