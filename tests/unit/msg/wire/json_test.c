@@ -251,7 +251,7 @@ TEST(what_is_no_value_is_refused_and_leaves_the_buffer)
 	struct sc_err err;
 
 	start();
-	CHECK_OK(sc_bytes_puts(&out, "before"), &err);
+	CHECK_INT(sc_bytes_puts(&out, "before"), 0);
 	for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++)
 		CHECK_INT(sc_msg_json_print(sc_span_str(bad[i]), &out, &err), SC_E_DATA);
 	CHECK_MEM(out.data, out.len, "before");
