@@ -123,6 +123,13 @@ END
 	done
 }
 
+@test "a column that WITH declares is no key in another case" {
+	add '{"T":1000}'
+	[[ $(sc-sql t 'WITH x(t, "u") AS (SELECT 1, 2) SELECT T FROM log') == '{"T":1000}' ]]
+	refused t 'WITH x(u) AS (SELECT abs(t) FROM log) FROM x'
+	[[ $stderr == *"no selected row has 't'"* ]]
+}
+
 @test "a key whose name depends on the selection is refused, with advice that does not" {
 	add '{"d":{"T":1000}}' '{"d":{"t":55,"T":2000}}'
 	refused t --to 1 'SELECT count(d.t) FROM log'
