@@ -110,12 +110,18 @@ class Watcher:
                 order_us = max(held.order_us, copy.order_us)
                 entries[place] = held._replace(order_us=order_us, loss_after=copy.loss_after, is_original=True)
             else:
-                place += sum(entry.path != self.path and entry.order_us < held.order_us for entry in entries[place:])
+                place += self.count_older(snapshot, entries[place:], held)
                 entries.insert(place, held)
                 unlisted.add(held.inode)
             place += 1
         self.check_successors(entries, unlisted)
         return entries
+
+    def count_older(self, snapshot: Snapshot, entries: list[Entry], held: Entry) -> int:
+        """The files before an unlisted one. Compression can make them look newer, but they still precede what may be its copy."""
+        older = sum(entry.path != self.path and entry.order_us < held.order_us for entry in entries)
+        newer = enumerate(entries[older:], older)
+        return next((i for i, entry in newer if entry.is_compressed and snapshot.begins_with(entry, held)), older)
 
     def find_compressed(self, snapshot: Snapshot, entries: list[Entry], held: Entry) -> Entry | None:
         """The compressed copy of HELD. If output recurs, it is the one that is nearest in time."""
@@ -131,7 +137,16 @@ class Watcher:
         # A newer file could also be a later one with the same output, or a mirror's longer version.
         known = self.held[held.inode]
         awaits_compression = known.successor not in (0, held.inode) and not known.was_compressed
-        return awaits_compression and not self.has_time_of_deleted(entry) and snapshot.begins_with(held, entry)
+        if not awaits_compression or self.has_time_of_deleted(entry) or not snapshot.begins_with(held, entry):
+            return False
+        return self.may_have_newer_copy(snapshot, held)
+
+    def may_have_newer_copy(self, snapshot: Snapshot, held: Entry) -> bool:
+        """Retention deletes the oldest first. So if the deleted files after HELD need all the newer copies, its own is gone."""
+        later = self.held_files()[list(self.held).index(held.inode) + 1 :]
+        unlisted = [entry for entry in later if entry.size and entry.is_original and not snapshot.lists(entry)]
+        deleted = sum(not os.fstat(self.held[entry.inode].fd).st_nlink for entry in unlisted)
+        return deleted < sum(entry.is_compressed and entry.modified_us > held.modified_us for entry in snapshot.entries)
 
     def has_time_of_deleted(self, entry: Entry) -> bool:
         """Then ENTRY was compressed from that open file, by a compressor that keeps times."""

@@ -10,6 +10,20 @@ teardown() { sc_teardown; }
 	"$SC_TESTS/rotation/run" 1-2
 }
 
+@test "a deleted file is not taken for a later one that has the same output" {
+	"$SC_TESTS/rotation/run" 671851004 --only 'same output, also in the first file: overtaken'
+	"$SC_TESTS/rotation/run" 671851059 --only 'same output, 7 KB: overtaken'
+}
+
+@test "nor is a deleted compressed file that had the last row" {
+	"$SC_TESTS/rotation/run" 671851011 --only 'same output, compress: overtaken'
+	"$SC_TESTS/rotation/run" 671851831 --only 'same output, compress: overtaken'
+}
+
+@test "an unread file that is compressed late is not skipped for a held one" {
+	"$SC_TESTS/rotation/run" 671851031 --only 'kubelet: stops'
+}
+
 # bats test_tags=release
 @test "the script continues the logs of release 5d8c6fcd" {
 	git -C "$SC_ROOT" show 5d8c6fcd:examples/follow-file >released || skip 'this clone lacks that release'
