@@ -27,7 +27,6 @@ class Follower:
     def __init__(self, path: str, at: Position, output: BinaryIO) -> None:
         self.path = path
         self.at = at  # of the last row
-        self.compressed_us = 0  # the time of that row's file if it is compressed, and so not held
         self.output = output
         self.watcher = Watcher(path)
         self.snapshot = Snapshot(path)
@@ -75,9 +74,8 @@ class Follower:
 
     def find_last_row(self, entries: list[Entry]) -> list[Entry]:
         """Returns the entries from the one that the position is in."""
-        # Once that file is deleted, another can only have the same line again.
-        is_deleted = self.compressed_us and all(entry.modified_us != self.compressed_us for entry in self.snapshot.entries)
-        for i, entry in enumerate([] if is_deleted else entries):
+        # Once that row's file is deleted, another can only have the same line again.
+        for i, entry in enumerate([] if self.watcher.has_lost_compressed(self.snapshot) else entries):
             if line := self.snapshot.line_at(entry, self.at):
                 self.continue_after(line, entries[:i], entry, entries[i + 1 :])
                 return entries[i:]
@@ -114,7 +112,8 @@ class Follower:
         moved = at if self.watcher.holds(entry) else at._replace(after_us=entry.order_us)
         passed.append(entry)
         if at == self.at:
-            self.at, self.compressed_us = moved, 0
+            self.at = moved
+            self.watcher.forget_compressed()
             self.watcher.release(passed)
         return moved
 
@@ -134,7 +133,6 @@ class Follower:
                     self.print(b"".join(rows))
                     self.at = at = position_of(rows[-1])
                 if at == self.at and at.crc is not None:
-                    self.compressed_us = entry.modified_us if entry.is_compressed else 0
                     self.watcher.release(passed)
                     self.watcher.hold_last_row(entry, file)
                 self.watcher.look()

@@ -44,6 +44,7 @@ class Watcher:
         self.path = path
         self.held: dict[int, Held] = {}  # by inode: the file of the last row, and then what FILE has been since
         self.live = Entry(path, Name(), inode=0, size=0, modified_us=0, changed_us=0, order_us=0)  # FILE at the last look
+        self.compressed_fd: int | None = None  # the file of the last row, if it is compressed and so not held
         self.looked_s = 0.0
         self.steady_us = 0  # FILE's time when it had the last row, if it has since been seen only to grow; else 0
 
@@ -70,7 +71,22 @@ class Watcher:
         """ENTRY has the last row. It may never have been FILE, but could be deleted before its next lines are read."""
         if not self.holds(entry) and not entry.is_compressed:
             self.held = {entry.inode: Held(os.dup(file.fileno())), **self.held}
+        self.forget_compressed()
+        if entry.is_compressed:
+            self.compressed_fd = os.dup(file.fileno())
         self.steady_us = entry.modified_us if entry.path == self.path else 0
+
+    def forget_compressed(self) -> None:
+        if self.compressed_fd is not None:
+            os.close(self.compressed_fd)
+        self.compressed_fd = None
+
+    def has_lost_compressed(self, snapshot: Snapshot) -> bool:
+        """Whether that file is deleted, and not just replaced with a copy, as in a mirror."""
+        if self.compressed_fd is None:
+            return False
+        status = os.fstat(self.compressed_fd)
+        return not status.st_nlink and all(entry.modified_us != status.st_mtime_ns // 1000 for entry in snapshot.entries)
 
     def release(self, entries: list[Entry]) -> None:
         """Also empties the list. The inodes are soon reused, so releasing them again could close a new file."""
@@ -120,8 +136,10 @@ class Watcher:
     def count_older(self, snapshot: Snapshot, entries: list[Entry], held: Entry) -> int:
         """The files before an unlisted one. Compression can make them look newer, but they still precede what may be its copy."""
         older = sum(entry.path != self.path and entry.order_us < held.order_us for entry in entries)
-        newer = enumerate(entries[older:], older)
-        return next((i for i, entry in newer if entry.is_compressed and snapshot.begins_with(entry, held)), older)
+        for i, entry in enumerate(entries[older:], older):
+            if entry.is_compressed and snapshot.begins_with(entry, held) and not self.has_time_of_deleted(entry):
+                return i
+        return older
 
     def find_compressed(self, snapshot: Snapshot, entries: list[Entry], held: Entry) -> Entry | None:
         """The compressed copy of HELD. If output recurs, it is the one that is nearest in time."""

@@ -54,6 +54,18 @@ is_quiet() { [[ -z $(losses) && ! -s capture.err ]]; }
 	is_quiet
 }
 
+@test "a new time does not make the compressed file of the last row look deleted" {
+	seq 2 | gzip | aged 9 app.log.1.gz
+	: >app.log
+	follow
+	await_lines 1 2
+	touch -d '-8 minutes' app.log.1.gz
+	await_looks
+	write app.log 3
+	await_lines {1..3}
+	is_quiet
+}
+
 @test "a compressed FILE.2 precedes an uncompressed FILE.1, whatever their times" {
 	seq 2 | gzip | aged 5 app.log.2.gz
 	echo 3 | aged 6 app.log.1
