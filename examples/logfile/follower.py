@@ -74,7 +74,7 @@ class Follower:
 
     def find_last_row(self, entries: list[Entry]) -> list[Entry]:
         """Returns the entries from the one that the position is in."""
-        # Once that row's file is deleted, another can only have the same line again.
+        # Once the last row's file is deleted, another can only have the same line again.
         for i, entry in enumerate([] if self.watcher.has_lost_compressed(self.snapshot) else entries):
             if line := self.snapshot.line_at(entry, self.at):
                 self.continue_after(line, entries[:i], entry, entries[i + 1 :])

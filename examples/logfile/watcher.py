@@ -82,7 +82,7 @@ class Watcher:
         self.compressed_fd = None
 
     def has_lost_compressed(self, snapshot: Snapshot) -> bool:
-        """Whether that file is deleted, and not just replaced with a copy, as in a mirror."""
+        """Whether the compressed file of the last row is deleted, and not just replaced with a copy, as in a mirror."""
         if self.compressed_fd is None:
             return False
         status = os.fstat(self.compressed_fd)
