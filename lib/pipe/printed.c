@@ -22,8 +22,11 @@
 
 void sc_printed_init(struct sc_printed *p, int fd, const char *name, bool has_cursor)
 {
+	char path[PATH_MAX];
+
 	*p = (struct sc_printed){ .fd = fd, .name = name };
-	if (sc_append_watch(fd) && has_cursor && !realpath(LINK, p->path))
+	if (sc_append_watch(fd) && has_cursor && sc_file_path(fd, path) > 0 &&
+	    !realpath(path, p->path))
 		p->path[0] = '\0';
 	sc_printed_begin(p);
 	p->checked_bytes = p->begun_bytes;

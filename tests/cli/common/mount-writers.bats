@@ -85,6 +85,41 @@ killed_at() { ASAN_OPTIONS=detect_leaks=0 strace -fo /dev/null -e "inject=$1:sig
 	wait_for has m/out '[2,2]'
 }
 
+# The kernel then shows the open file under its old name, as deleted. A lookup that meets the file's creation has that
+# effect on any later rename.
+@test "an output file that was renamed through a link is not taken for deleted" {
+	mount_ntfs
+	add t 1 1
+	start reader sh -c 'exec sc-log read -f t --cursor cursor >>m/out'
+	wait_for has cursor 1
+	ln m/out m/rotated
+	rm m/out
+	add t 2 2
+	wait_for has cursor 2
+	has m/rotated '[2,2]'
+	[[ ! -s reader.err ]]
+	rm m/rotated
+	add t 3 3
+	wait_for has reader.err 'was deleted or replaced'
+	stop reader
+	[[ $(<cursor) == 2 ]]
+}
+
+@test "an output file that was renamed through a link before the start has its directory synced, and is created again" {
+	local renamed='exec >>m/old && ln m/old m/out && rm m/old && exec'
+
+	mount_ntfs
+	add t 1 1
+	ASAN_OPTIONS=detect_leaks=0 sh -c "$renamed strace -fyo calls -e fsync sc-log read t --cursor cursor"
+	has calls "<$PWD/m>"
+	rm m/out cursor
+	start reader sh -c "$renamed sc-log read -f t --cursor cursor --exec cat"
+	wait_for has cursor 1
+	rm m/out
+	add t 2 2
+	wait_for has m/out '[2,2]'
+}
+
 serve_store() { ready server sc-streams -q "$@" --listen 127.0.0.1:0; }
 
 put() { curl -fsS -X PUT -d x "http://127.0.0.1:$port/v1/stream/$1"; }
