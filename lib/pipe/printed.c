@@ -20,11 +20,19 @@
 #define RETRY_US 10000
 #define RETRIES_MAX 100 /* about a second */
 
+static bool is_error_log(int fd)
+{
+	struct stat output, errors;
+
+	return fstat(fd, &output) == 0 && fstat(STDERR_FILENO, &errors) == 0 &&
+	       errors.st_dev == output.st_dev && errors.st_ino == output.st_ino;
+}
+
 void sc_printed_init(struct sc_printed *p, int fd, const char *name, bool has_cursor)
 {
 	char path[PATH_MAX];
 
-	*p = (struct sc_printed){ .fd = fd, .name = name };
+	*p = (struct sc_printed){ .fd = fd, .name = name, .is_error_log = is_error_log(fd) };
 	if (sc_append_watch(fd) && has_cursor && sc_file_path(fd, path) > 0 &&
 	    !realpath(path, p->path))
 		p->path[0] = '\0';
@@ -38,15 +46,7 @@ void sc_printed_begin(struct sc_printed *p)
 
 	if (fstat(p->fd, &st) == 0)
 		p->begun_bytes = st.st_size;
-}
-
-/* A file that also gets the errors is the job's log, whose loss must not repeat finished rows. */
-static bool is_error_log(const struct stat *output)
-{
-	struct stat errors;
-
-	return fstat(STDERR_FILENO, &errors) == 0 && errors.st_dev == output->st_dev &&
-	       errors.st_ino == output->st_ino;
+	p->begun_position = lseek(p->fd, 0, SEEK_CUR);
 }
 
 /* PATH had no symbolic link at the start. Since then, another user may have placed anything there. */
@@ -128,7 +128,6 @@ static int copy_run(const struct sc_printed *p, int from, off_t end, int to, str
 /* An errno if the path is unusable. A full disk stops the job instead, which then repeats one run. */
 static int reopen(struct sc_printed *p, const struct stat *deleted)
 {
-	const bool has_errors = is_error_log(deleted);
 	int from = open(LINK, O_RDONLY | O_CLOEXEC);
 	int to = from < 0 ? -1 : await_successor(p, deleted), errnum = to < 0 ? errno : 0;
 
@@ -139,7 +138,7 @@ static int reopen(struct sc_printed *p, const struct stat *deleted)
 	} else if (to >= 0) {
 		(void)copy_run(p, from, deleted->st_size, to, &p->failure);
 		(void)dup2(to, p->fd);
-		if (has_errors)
+		if (p->is_error_log)
 			(void)dup2(to, STDERR_FILENO);
 		p->has_synced = false; /* its name may be new */
 		if (!p->failure.code)
@@ -165,15 +164,22 @@ void sc_printed_check(struct sc_printed *p, uint64_t restart)
 	struct stat st;
 	int errnum;
 
-	if (p->is_lost || fstat(p->fd, &st) < 0 || st.st_size == p->checked_bytes)
+	if (p->is_lost)
+		return;
+	if (fstat(p->fd, &st) < 0) { /* deleted on a mount's server, so the run cannot be copied */
+		p->is_lost = !p->is_error_log && lseek(p->fd, 0, SEEK_CUR) != p->begun_position &&
+			     sc_append_is_lost(p->fd);
+		return;
+	}
+	if (st.st_size == p->checked_bytes)
 		return;
 	p->checked_bytes = st.st_size;
 	if (!p->path[0]) {
-		p->is_lost = !is_error_log(&st) && sc_append_is_lost(p->fd);
+		p->is_lost = !p->is_error_log && sc_append_is_lost(p->fd);
 		return;
 	}
 	errnum = sc_file_is_named(p->fd) ? 0 : reopen(p, &st);
-	if (!errnum || is_error_log(&st))
+	if (!errnum || p->is_error_log)
 		return;
 	p->is_lost = true;
 	sc_say(SC_LOSS,

@@ -22,9 +22,11 @@ struct sc_printed {
 	/* Private. */
 	int fd;
 	const char *name;
-	char path[PATH_MAX]; /* empty if it is not to be opened again */
-	off_t begun_bytes;   /* its size before the last run */
-	off_t checked_bytes; /* and at the last check */
+	char path[PATH_MAX];  /* empty if it is not to be opened again */
+	off_t begun_bytes;    /* its size before the last run */
+	off_t checked_bytes;  /* and at the last check */
+	off_t begun_position; /* of FD before the last run */
+	bool is_error_log; /* it also gets the errors, so its loss must not repeat finished rows */
 	struct stat synced;
 	bool has_synced;
 	bool has_waited; /* in vain, for a file to replace the deleted one */

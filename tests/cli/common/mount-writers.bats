@@ -85,8 +85,8 @@ killed_at() { ASAN_OPTIONS=detect_leaks=0 strace -fo /dev/null -e "inject=$1:sig
 	wait_for has m/out '[2,2]'
 }
 
-# The kernel then shows the open file under its old name, as deleted. A lookup that meets the file's creation has that
-# effect on any later rename.
+# The kernel then shows the open file under its old name, as deleted. So it does after any rename if a lookup
+# has raced with the file's creation.
 @test "an output file that was renamed through a link is not taken for deleted" {
 	mount_ntfs
 	add t 1 1
@@ -118,6 +118,42 @@ killed_at() { ASAN_OPTIONS=detect_leaks=0 strace -fo /dev/null -e "inject=$1:sig
 	rm m/out
 	add t 2 2
 	wait_for has m/out '[2,2]'
+}
+
+# start_job COMMAND [REDIRECTION]: it prints to a file on sshfs, which the server deletes after row 1.
+start_job() {
+	mount_host sshfs-uncached m -o attr_timeout=0,entry_timeout=0
+	add t 1 1
+	start reader sh -c "exec sc-log read -f t --cursor cursor --exec '$1' >>m/out ${2-}"
+	wait_for has cursor 1
+	rm host/out
+}
+
+@test "a job's cursor passes no line whose file was deleted on the server, and a restart prints it" {
+	start_job 'grep -v 2 || :'
+	add t 2 2
+	wait_for has cursor 2
+	add t 3 3
+	wait_for has reader.err 'was deleted or replaced'
+	stop reader
+	[[ $(<cursor) == 2 ]]
+	sc-log read t --cursor cursor --exec cat >>m/out
+	[[ $(<host/out) == '[3,3]' ]]
+}
+
+@test "a job whose error log was deleted on the server repeats no work" {
+	start_job 'grep .' '2>&1'
+	add t 2 2
+	wait_for has cursor 2
+}
+
+@test "a local output file is created again although its name begins with .nfs" {
+	add t 1 1
+	start reader sh -c 'exec sc-log read -f t --cursor cursor --exec cat >>.nfs-export'
+	wait_for has cursor 1
+	rm .nfs-export
+	add t 2 2
+	wait_for has .nfs-export '[2,2]'
 }
 
 serve_store() { ready server sc-streams -q "$@" --listen 127.0.0.1:0; }
