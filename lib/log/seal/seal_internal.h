@@ -10,6 +10,7 @@
 #ifndef SC_LOG_SEAL_SEAL_INTERNAL_H
 #define SC_LOG_SEAL_SEAL_INTERNAL_H
 
+#include "base/clock.h"
 #include "log/log_internal.h"
 #include "log/seal/repair.h"
 
@@ -20,6 +21,11 @@ struct sc_seal {
 	int64_t begun_us;         /* of the transaction in hand */
 	struct sc_seal_report report;
 };
+
+static inline int64_t sc_seal_now_us(const struct sc_seal_options *o)
+{
+	return o->now_us ? o->now_us : sc_wall_us();
+}
 
 /* seal.c */
 void sc_seal_step_done(const struct sc_seal_options *o, enum sc_seal_act act,
