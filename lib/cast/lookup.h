@@ -15,6 +15,8 @@ struct sc_lookup {
 	bool older;          /* removed rows may match too; `seek` finds them in an archive */
 	int64_t removed_us;  /* for sc_since: the time of the newest removed row; 0: not known */
 	struct sc_feed_seek seek;
+	bool has_fallback;     /* if the archive cannot be read, the client gets the log's result */
+	struct sc_err failure; /* then: why, for the server to report */
 };
 
 int sc_lookup_log(struct sc_log *log, const struct sc_target *target, struct sc_lookup *ret_lookup,

@@ -50,13 +50,14 @@ static void continue_at(struct sc_lookback *w, uint64_t offset)
 void sc_lookback_resolve(struct sc_lookback *w, const struct sc_feed_info *archive)
 {
 	struct sc_query *q = w->query;
+	const bool may_catch_up = !q->knows_archive && sc_session_archive(q->session)[0];
 
 	if (archive && !sc_feed_seek_result(archive, &q->start))
 		warn_unseen(w, SC_UNIQUE_REMOVED);
 	else if (!archive && q->older)
-		warn_unseen(w, sc_session_archive(q->session)[0] ? SC_UNIQUE_REMOVED
+		warn_unseen(w, may_catch_up ? SC_UNIQUE_REMOVED
 				       "; add --catch-up to read the archive"
-								 : SC_UNIQUE_REMOVED);
+					    : SC_UNIQUE_REMOVED);
 	continue_at(w, q->start);
 }
 

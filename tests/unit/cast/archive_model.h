@@ -117,7 +117,7 @@ static inline void stream_begin(struct sc_stream_settings *settings, bool over_w
 	settings->ring_bytes = settings->ring_bytes ? settings->ring_bytes : 65536;
 	settings->wake = settings->dropped = wake;
 	settings->feeds = pool;
-	settings->replay_archive = true;
+	settings->replay_archive = SC_ARCHIVE_REPLAY_ALL;
 	CHECK_OK(sc_stream_open(settings, served, &stream, &err), &err);
 	CHECK_OK(sc_stream_set_archive(stream, over_web ? web_url : log_url, "s3://b/trades",
 				       false, &err),
