@@ -23,9 +23,13 @@ struct sc_health_consumer {
 	const char *name;
 	struct sc_status report;
 	enum sc_consumer_state state;
+	/* The archive is not asked, so for rows that the log has deleted both are estimates. */
 	uint64_t lag_rows;
 	int64_t lag_ms; /* the age of its oldest unfinished row, or 0 */
 };
+
+/* If the log has deleted rows after the offset FINISHED, the time of the last of them. 0: none, or unknown. */
+int64_t sc_consumer_deleted_us(const struct sc_log *log, uint64_t finished);
 
 /* Omits retired names. */
 void sc_health_each_consumer(struct sc_log *log,

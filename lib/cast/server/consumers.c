@@ -337,8 +337,10 @@ static void measure(const struct sc_host *host, struct sc_consumer *c)
 	c->lag_rows = c->retired ? 0 : sc_position_lag(slowest, host->stream, c->connections > 0);
 	if (c->lag_rows && c->waiting.offset != c->finished + 1 &&
 	    sc_log_locate(host->log, c->finished + 1, &point, NULL) >= 0) {
+		const int64_t deleted_us = sc_consumer_deleted_us(host->log, c->finished);
+
 		c->waiting.offset = c->finished + 1;
-		c->waiting.time_us = point.time_us;
+		c->waiting.time_us = deleted_us ? deleted_us : point.time_us;
 	}
 	c->lag_us = c->lag_rows && c->waiting.time_us ? MAX(sc_wall_us() - c->waiting.time_us, 0)
 						      : 0;
