@@ -1,6 +1,7 @@
 /* log/times.c: see log/times.h. */
 #include "log/times.h"
 
+#include "base/absolute.h"
 #include "base/advice.h"
 #include "log/log_internal.h"
 
@@ -64,6 +65,6 @@ int64_t sc_log_ahead_us(struct sc_log *log, struct sc_err *ret_warning)
 	sc_err_next(ret_warning,
 		    "set the clock if it is wrong; otherwise run: " SC_CMD
 		    "sc-log migrate %s --fix-times%s%s" SC_CMD_END,
-		    SC_WORD(log->path), store ? " --store " : "", store ? store : "");
+		    SC_WORD(SC_ABSOLUTE(log->path)), store ? " --store " : "", store ? store : "");
 	return latest_us - now_us;
 }

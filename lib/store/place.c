@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-#include <unistd.h>
 
+#include "base/absolute.h"
 #include "base/file.h"
 #include "base/hex.h"
 #include "store/store.h"
@@ -322,35 +322,6 @@ static bool resembles_url(const char *text)
 	return false;
 }
 
-/* Symbolic links are kept, as in a URL, unless ".." follows them. False sets errno. */
-static bool absolute_path(const char *text, char ret_path[PATH_MAX])
-{
-	char joined[PATH_MAX];
-
-	if (*text == '/')
-		memcpy(ret_path, "/", 2);
-	else if (!getcwd(ret_path, PATH_MAX))
-		return false;
-	while (*(text += strspn(text, "/"))) {
-		struct sc_span part = sc_span(text, strcspn(text, "/"));
-		int len = snprintf(joined, sizeof(joined), "%s/%.*s", ret_path[1] ? ret_path : "",
-				   (int)part.len, part.data);
-
-		text += part.len;
-		if (len >= PATH_MAX) {
-			errno = ENAMETOOLONG;
-			return false;
-		}
-		if (sc_span_is(part, "..")) {
-			if (!realpath(joined, ret_path))
-				return false;
-		} else if (!sc_span_is(part, ".")) {
-			memcpy(ret_path, joined, (size_t)len + 1);
-		}
-	}
-	return true;
-}
-
 int sc_store_locate(const char **location, char buffer[SC_STORE_URL_SIZE], struct sc_err *err)
 {
 	struct sc_bytes url = sc_bytes_fixed(buffer, SC_STORE_URL_SIZE);
@@ -372,7 +343,7 @@ int sc_store_locate(const char **location, char buffer[SC_STORE_URL_SIZE], struc
 		refused(err, NULL, "'~' was not expanded by a shell");
 		return sc_err_next(err, "specify the full path");
 	}
-	if (!absolute_path(text, path)) {
+	if (!sc_absolute_path(text, path)) {
 		sc_err_sys(err, SC_E_NOLOG, errno, TRIED);
 		return sc_err_on(err, "directory", text);
 	}

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "base/absolute.h"
 #include "base/advice.h"
 #include "base/file.h"
 #include "base/plural.h"
@@ -308,7 +309,7 @@ static int describe(const struct sc_log *log, const struct sc_damage *damage,
 		   count > 1 ? ", among others," : "");
 	sc_log_err(log, problem);
 	sc_err_next(problem, "repair it with: " SC_CMD "sc-seal %s --scrub 0" SC_CMD_END,
-		    SC_WORD(sc_log_path(log)));
+		    SC_WORD(SC_ABSOLUTE(sc_log_path(log))));
 	sc_err_cause(problem, SC_CAUSE_DAMAGED);
 	sc_err_range(problem, range->first, range->next - 1);
 	return 1;
