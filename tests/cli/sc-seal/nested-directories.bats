@@ -314,16 +314,21 @@ refuses_nesting() { # LOCATION
 	refuses_nesting s3://bucket/prod
 }
 
-@test "info lists a log that has another inside it once, and a table or a snapshot is no inner archive" {
+@test "info reports a log inside another by its path, and a table or a snapshot is no inner archive" {
 	sc-seal data/orders --archive backup --force --table
 	mkdir backup/orders/{#snapshot,.snapshot}
 	cp -a backup/orders other
 	cp -a other/orders backup/orders/#snapshot
 	cp -a other/orders backup/orders/.snapshot
-	mv data/binance/trades data/orders
-	for directory in data backup; do
-		run -0 sc-log info $directory
-		[[ ${#lines[@]} == 1 ]]
-	done
+	run -0 sc-log info backup
+	[[ ${#lines[@]} == 1 ]]
 	sc-log restore --all --copy --archive backup new
+
+	mv data/binance/trades data/orders
+	run -66 --separate-stderr sc-log info data
+	[[ ${#lines[@]} == 2 && ${lines[0]} == 'data/orders: 3 rows'* ]]
+	[[ ${lines[1]} == 'data/orders/trades: error: '*'move it out'* ]]
+	mv data/orders/trades data
+	run -0 sc-log info data
+	[[ ${#lines[@]} == 2 ]]
 }
