@@ -60,7 +60,7 @@ def clear_capture_report():
     """The report has no copy, so sc-seal cannot repair it. If the harm makes the check fail, follow its advice."""
     check = run(f"sc-log check {LOG}")
     if check.returncode:
-        advice = f"rm {CAPTURE_REPORT}"
+        advice = f"rm {CAPTURE_REPORT.absolute()}"
         assert advice in check.stdout.decode(), f"the check does not advise '{advice}': {check.stdout.decode()}"
         must(advice)
 

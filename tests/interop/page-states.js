@@ -65,7 +65,7 @@ async function checkDeletedBackup() {
 	await shows('#problem', /the archive cannot be seen from here.*--new-archive/);
 	await shows('#archive.warn', 'cannot see the archive');
 	await tabs.desktop.locator('#streams tr:has([aria-current=true])', { hasText: 'not seen' }).waitFor();
-	await shows('#notice code', "sc-seal 'data/<b>000");
+	await shows('#notice code', /sc-seal '\/.*\/data\/<b>000/);
 	await inspect('backup');
 	await tabs.desktop.selectOption('#sort', 'archive');
 	const labels = await tabs.desktop.locator('#streams td:last-child').allTextContents();

@@ -141,7 +141,7 @@ check_in() { # SECONDS [OPTION...]
 	stop capture KILL
 	sc-log check t
 	run -2 check_in 61
-	[[ $output == *'was killed'*'rm t/.status/capture'* ]]
+	[[ $output == *'was killed'*"rm $PWD/t/.status/capture"* ]]
 	rm t/.status/capture
 	check_in 61
 }

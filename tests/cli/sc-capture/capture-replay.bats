@@ -307,7 +307,7 @@ poll_gives() {
 	sc-log check --levels t
 	capture "$@"
 	run -1 sc-log check --levels t
-	[[ $output == *'run: rm t/.status/capture'* ]]
+	[[ $output == *"run: rm $PWD/t/.status/capture"* ]]
 	rm t/.status/capture
 	sc-log check --levels t
 }

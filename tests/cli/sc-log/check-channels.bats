@@ -120,7 +120,7 @@ b_is_silent() { add 3000 '{"c":"a"}' '{"c":"b"}' && add 700 '{"c":"b"}' && add 1
 	[[ $status == [23] ]]
 	says 'cannot test the channels: '
 	[[ $output != *'had no row'* ]]
-	says 'sc-seal t --scrub 0'
+	says "sc-seal $PWD/t --scrub 0"
 	sc-seal -q t --scrub 0
 	check
 }

@@ -38,7 +38,7 @@ missed_s() { check --json | jq '.missed_ms / 1000 | floor'; }
 	outage disconnect 930 0
 	run -2 check --levels
 	says 'CRITICAL: t: outages cover 15m30s of the last hour (limit 10m), and most of the last ten minutes; '
-	says 'run: sc-log info t; last row is '
+	says "run: sc-log info $PWD/t; last row is "
 	shift_clock 200
 	run -2 check --levels
 	shift_clock 400

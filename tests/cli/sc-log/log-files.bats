@@ -47,11 +47,11 @@ empty() { : >"$1"; }
 follow_check() { # FILE
 	case $output in
 	*--take-over*) sc-seal t --archive A --take-over ;;
-	*'damage.json is damaged; run: sc-seal t --scrub 0'*) # the loss may have to be accepted again
+	*"damage.json is damaged; run: sc-seal $PWD/t --scrub 0"*) # the loss may have to be accepted again
 		run sc-seal t --scrub 0
 		[[ $output != *--accept-loss ]] || run sc-seal t --accept-loss
 		;;
-	*"$1"*) eval "$(grep -oE '(sc-seal t( --scrub 0)?|rm t/[^ ;]*)' <<<"$output" | head -n 1)" ;;
+	*"$1"*) eval "$(grep -oE "(sc-seal $PWD/t( --scrub 0)?|rm $PWD/t/[^ ;]*)" <<<"$output" | head -n 1)" ;;
 	*) false ;;
 	esac
 }

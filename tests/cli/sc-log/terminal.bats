@@ -113,11 +113,12 @@ age='[0-9hms]+'
 	await capture
 	shift_clock 3600
 	show 2 check d/t
-	[[ $(commands) == 'rm d/t/.status/capture' ]]
+	[[ $(commands) == "rm $PWD/d/t/.status/capture" ]]
 	echo x >d/t/outages.jsonl
 	show 0 info d
 	shows "t 1 $size $age \? none critical"
-	same <(commands) <(printf '%s\n' 'sc-seal d/t --scrub 0' 'sed -i 1d d/t/outages.jsonl' 'rm d/t/.status/capture')
+	same <(commands) <(printf '%s\n' "sc-seal $PWD/d/t --scrub 0" "sed -i 1d $PWD/d/t/outages.jsonl" \
+		"rm $PWD/d/t/.status/capture")
 	shows ' if it remains, give it up:'
 }
 
@@ -153,10 +154,10 @@ age='[0-9hms]+'
 	run ! capture --log t -n 1
 	sc-log revive t
 	show 0 info t
-	same <(commands) <(printf '%s\n' 'sc-log revive t' 'rm t/.status/capture')
+	same <(commands) <(printf '%s\n' 'sc-log revive t' "rm $PWD/t/.status/capture")
 	run ! capture --log t --exit-on true
 	show 0 info t
-	[[ $(commands) == 'rm t/.status/capture' ]]
+	[[ $(commands) == "rm $PWD/t/.status/capture" ]]
 }
 
 @test "a log's size includes its table and its set-aside messages" {
@@ -190,7 +191,7 @@ age='[0-9hms]+'
 	[[ $output != *'sc-log info'* && $(wc -L <screen) -le 80 ]]
 	show 1 check --levels d
 	shows "t 2 $size $age [0-9.]+% none warning"
-	[[ $(commands) == 'sc-log info d/t' ]]
+	[[ $(commands) == "sc-log info $PWD/d/t" ]]
 	show 1 check d/t
 	shows ' warning the capture missed .*'
 }
