@@ -24,6 +24,8 @@ static void put_share(struct sc_jsonw *w, const char *key, const struct sc_share
 	sc_jsonw_i64(w, "outage_ms", ms_rounded_up(share->outage_us));
 	sc_jsonw_i64(w, "resumed_ms", ms_rounded_up(share->resumed_us));
 	sc_jsonw_i64(w, "unconfirmed_ms", ms_rounded_up(share->unconfirmed_us));
+	if (share->lost_us)
+		sc_jsonw_i64(w, "lost_ms", ms_rounded_up(share->lost_us));
 	sc_jsonw_end(w);
 }
 
@@ -66,6 +68,9 @@ static void print_share(const char *label, const char *window, const struct sc_s
 	if (share->unconfirmed_us)
 		sc_bytes_putf(&details, ", %s unconfirmed",
 			      SC_DURATION(ms_rounded_up(share->unconfirmed_us)));
+	if (share->lost_us)
+		sc_bytes_putf(&details, ", up to %s lost later",
+			      SC_DURATION(ms_rounded_up(share->lost_us)));
 	if (bridged_us)
 		sc_bytes_putf(&details, ", %s bridged by resuming",
 			      SC_DURATION(ms_rounded_up(bridged_us)));

@@ -2,6 +2,7 @@
 #include "health/coverage.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/param.h>
 
 #include "base/clock.h"
@@ -23,6 +24,25 @@ static void add(struct total *total, struct period period)
 	total->until_us = MAX(total->until_us, period.until_us);
 }
 
+/* In the order of their beginnings. */
+struct losses {
+	struct sc_outage *items;
+	size_t count;
+};
+
+/* Moves the LOSSES that begin before BEFORE_US to TOTAL, cut off at UNTIL_US. */
+static void add_losses(struct total *total, struct losses *losses, int64_t before_us,
+		       int64_t until_us)
+{
+	for (; losses->count && losses->items->began_us < before_us;
+	     losses->items++, losses->count--) {
+		const struct sc_outage *loss = losses->items;
+		const int64_t ended_us = MAX(loss->ended_us, loss->began_us + 1);
+
+		add(total, (struct period){ loss->began_us, MIN(ended_us, until_us) });
+	}
+}
+
 /* Every capture begins with an outage, so the first one shows since when they are recorded. */
 static struct period find_known(struct sc_log *log, const struct sc_health *health,
 				struct sc_span outages, int64_t now_us)
@@ -39,11 +59,12 @@ static struct period find_known(struct sc_log *log, const struct sc_health *heal
 	return known;
 }
 
-static void measure(struct sc_share *share, struct sc_span outages, struct period known,
-		    int64_t now_us)
+static void measure(struct sc_share *share, struct sc_span outages, struct losses losses,
+		    struct period known, int64_t now_us)
 {
 	const int64_t from_us = MAX(known.from_us, now_us - share->window_us);
 	struct total missed = { .until_us = from_us }, unproven = missed, all = missed;
+	struct total unrecorded = missed;
 	struct sc_outage o;
 
 	if (from_us >= known.until_us)
@@ -59,30 +80,46 @@ static void measure(struct sc_share *share, struct sc_span outages, struct perio
 		add(&all, period);
 		if (!o.resumed)
 			add(&missed, period);
-		if (!o.resumed || !o.confirmed)
+		if (!o.resumed || !o.confirmed) {
 			add(&unproven, period);
+			add_losses(&unrecorded, &losses, began_us, known.until_us);
+			add(&unrecorded, period);
+		}
 	}
+	add_losses(&unrecorded, &losses, known.until_us, known.until_us);
 	share->known_us = known.until_us - from_us;
 	share->outage_us = missed.length_us;
 	share->resumed_us = all.length_us - missed.length_us;
 	share->unconfirmed_us = unproven.length_us - missed.length_us;
+	share->lost_us = unrecorded.length_us - unproven.length_us;
 }
 
-void sc_coverage_measure(struct sc_log *log, const struct sc_health *health,
-			 struct sc_share *shares, size_t count)
+static void measure_all(struct sc_log *log, const struct sc_health *health, bool with_losses,
+			struct sc_share *shares, size_t count)
 {
 	struct sc_bytes text = SC_OUTAGES_TEXT;
+	struct losses losses = {};
 	struct sc_err ignored;
+	int rc = sc_outages_read(log, &text, &ignored);
 
-	if (sc_outages_read(log, &text, &ignored) == 0) {
+	if (rc == 0 && with_losses && text.len)
+		rc = sc_timeline_losses(log, health, &losses.items, &losses.count);
+	if (rc == 0) {
 		const struct sc_span outages = sc_bytes_span(&text);
 		const int64_t now_us = sc_wall_us();
 		const struct period known = find_known(log, health, outages, now_us);
 
 		for (size_t i = 0; i < count; i++)
-			measure(&shares[i], outages, known, now_us);
+			measure(&shares[i], outages, losses, known, now_us);
 	}
+	free(losses.items);
 	sc_bytes_done(&text);
+}
+
+void sc_coverage_measure(struct sc_log *log, const struct sc_health *health,
+			 struct sc_share *shares, size_t count)
+{
+	measure_all(log, health, false, shares, count);
 }
 
 struct sc_coverage sc_coverage_read(struct sc_log *log, const struct sc_health *health)
@@ -90,13 +127,14 @@ struct sc_coverage sc_coverage_read(struct sc_log *log, const struct sc_health *
 	struct sc_share shares[] = { { .window_us = SC_TIMELINE_DAY_US },
 				     { .window_us = SC_TIMELINE_MONTH_US } };
 
-	sc_coverage_measure(log, health, shares, SC_COUNT(shares));
+	measure_all(log, health, true, shares, SC_COUNT(shares));
 	return (struct sc_coverage){ .day = shares[0], .month = shares[1] };
 }
 
 const char *sc_coverage_percent(const struct sc_share *share, char ret_text[SC_PERCENT_SIZE])
 {
-	const int64_t recorded_us = share->known_us - share->outage_us - share->unconfirmed_us;
+	const int64_t recorded_us = share->known_us - share->outage_us - share->unconfirmed_us -
+				    share->lost_us;
 	const int thousandths = (int)(recorded_us * 100000 / share->known_us);
 
 	if (thousandths % 1000)

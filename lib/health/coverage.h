@@ -1,9 +1,10 @@
 /*
  * health/coverage.h: the share of the last day and of the last 30 days that was recorded without an outage.
  *
- * Gaps count as outages, and confirmed outages as recorded. Rows that were lost later are not considered.
+ * Gaps count as outages, and confirmed outages as recorded. A period whose rows were lost later does not
+ * count as recorded; health/timeline.h finds it.
  *
- * Errors    none: if the outages cannot be read, nothing is known.
+ * Errors    none: if the outages or losses cannot be read, nothing is known.
  * Safety    the thread of the log's handle.
  * Source    man/sc-log.1, "info".
  */
@@ -18,6 +19,7 @@ struct sc_share {
 	int64_t outage_us;      /* of that part; overlapping outages count once */
 	int64_t resumed_us;     /* of the rest */
 	int64_t unconfirmed_us; /* of `resumed_us` */
+	int64_t lost_us;        /* it would count as recorded, but its rows are lost */
 };
 
 struct sc_coverage {
@@ -26,7 +28,7 @@ struct sc_coverage {
 
 /* HEALTH is a reading of LOG, with or without `look`. */
 struct sc_coverage sc_coverage_read(struct sc_log *log, const struct sc_health *health);
-/* The same for other windows. Each of SHARES has only its `window_us` set. */
+/* The same for other windows, without losses. Each of SHARES has only its `window_us` set. */
 void sc_coverage_measure(struct sc_log *log, const struct sc_health *health,
 			 struct sc_share *shares, size_t count);
 

@@ -23,6 +23,13 @@
 
 /* Appends the object. HEALTH is a reading with `look`. 1 if the log is in an outage now, or 0. */
 int sc_timeline_put(struct sc_log *log, const struct sc_health *health, struct sc_bytes *out);
+/*
+ * The periods in which the lost rows of the last 30 days may have arrived, in the order of their beginnings.
+ * The caller frees them. SC_E_DATA if a record cannot be read.
+ */
+struct sc_outage;
+int sc_timeline_losses(struct sc_log *log, const struct sc_health *health, struct sc_outage **ret_losses,
+		       size_t *ret_count);
 /* Up to when the outages are known, unless one is open. */
 int64_t sc_timeline_known_until_us(const struct sc_log *log, const struct sc_health *health,
 				   int64_t now_us);

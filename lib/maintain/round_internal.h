@@ -23,12 +23,16 @@ int sc_round_open_archive(struct sc_round *r, struct sc_archiver **ret_archive, 
  * False if that fails, which must not stop a repair. The end of the round writes it again, and reports errors.
  */
 bool sc_round_record_damage(struct sc_round *r, const struct sc_archive *archive);
-/* Whether the round needs the archive for more than retention. */
-bool sc_round_wants_archive(const struct sc_round *r);
-/* Uploads, expires, verifies the copies of the due rows, and ships. */
-int sc_round_archive(struct sc_round *r, struct sc_err *err);
+/* Uploads, expires, verifies the copies of the due rows, and ships. If it ONLY_VERIFIES, failures are warnings. */
+int sc_round_sync_archive(struct sc_round *r, bool only_verifies, struct sc_err *err);
 /* With watch, ships if that is due, or NOW. A failure is only reported. */
 void sc_round_ship_meanwhile(struct sc_round *r, bool now);
+
+/* round_use.c */
+/* Whether the round's options, its limits for the archive or a repair cannot do without the archive. */
+bool sc_round_wants_archive(const struct sc_round *r);
+/* Calls sc_round_sync_archive if the round has a use for the archive. */
+int sc_round_archive(struct sc_round *r, struct sc_err *err);
 
 /* retain.c */
 struct sc_round_segments {

@@ -42,6 +42,7 @@ struct sc_schedule_entry {
 	int status;             /* of its report, in SC_PHASE_REPORTED */
 	bool ahead;             /* of the clock, as of the last round */
 	struct sc_err stall;    /* code 0: the archive is not stalled */
+	bool stall_is_quiet;    /* the round can do without that server, so the stall is no failure */
 	int64_t stalled_us;     /* when that was noticed, on the monotonic clock */
 	enum sc_stall_of { SC_STALL_OF_TASK, SC_STALL_OF_TABLE } stall_of;
 	enum sc_table_phase table_phase;

@@ -52,6 +52,7 @@ void sc_task_sleep(struct sc_task *task, int64_t ms);
 /* stall.c: notices stalls, recoveries and requests for a log, a few times a second. */
 void sc_stall_inspect(struct sc_schedule *s);
 bool sc_stall_exists(const struct sc_store_watch *watch); /* safe without the turn */
+bool sc_stall_is_failure(const struct sc_schedule_entry *e);
 void sc_stall_clear(struct sc_schedule_entry *e, enum sc_stall_of of); /* if it has such a stall */
 void sc_stall_describe(const struct sc_schedule_entry *e, const struct sc_store_watch *watch, struct sc_err *err);
 void sc_schedule_updated(struct sc_schedule_entry *e);

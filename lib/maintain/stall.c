@@ -10,9 +10,14 @@
 #define YIELD_US 2000000 /* a request that can be interrupted has ended by then */
 #define PUBLISH_US 1000000
 
+bool sc_stall_is_failure(const struct sc_schedule_entry *e)
+{
+	return e->stall.code && !e->stall_is_quiet;
+}
+
 const struct sc_err *sc_schedule_failure(const struct sc_schedule_entry *e)
 {
-	if (e->stall.code)
+	if (sc_stall_is_failure(e))
 		return &e->stall;
 	if (e->err.code)
 		return &e->err;
@@ -48,7 +53,8 @@ void sc_stall_clear(struct sc_schedule_entry *e, enum sc_stall_of of)
 	if (!e->stall.code || e->stall_of != of)
 		return;
 	sc_err_clear(&e->stall);
-	e->succeeded |= SC_JOB_ARCHIVE; /* or the error that ended the wait is recorded with it */
+	if (!e->stall_is_quiet) /* an error that has ended the wait is recorded with this */
+		e->succeeded |= SC_JOB_ARCHIVE;
 }
 
 static void inspect_watch(struct sc_schedule_entry *e, const struct sc_store_watch *watch,
@@ -58,13 +64,18 @@ static void inspect_watch(struct sc_schedule_entry *e, const struct sc_store_wat
 		sc_stall_describe(e, watch, &e->stall);
 		e->stalled_us = sc_mono_us();
 		e->stall_of = of;
+		/* A request to a server times out, but a call to a hung mount may never end. */
+		e->stall_is_quiet = of == SC_STALL_OF_TASK && e->round.archive_is_optional &&
+				    !sc_store_is_directory(watch->url);
 		e->schedule->has_stalled = true;
 		sc_phase_request(e, SC_DUE_ROUND); /* the hang may have come before the sealing */
-		e->schedule->round.store.warn(&e->stall);
+		if (!e->stall_is_quiet)
+			e->schedule->round.store.warn(&e->stall);
 		sc_schedule_updated(e);
 	} else if (e->stall.code && e->stall_of == of && watch->moved_us > e->stalled_us) {
 		sc_stall_clear(e, of);
-		sc_say(SC_NOTICE, "log '%s': the archive responds again", e->target.path);
+		sc_say(e->stall_is_quiet ? SC_INFO : SC_NOTICE,
+		       "log '%s': the archive responds again", e->target.path);
 		sc_schedule_updated(e);
 	}
 }

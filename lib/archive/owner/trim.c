@@ -53,10 +53,8 @@ static int refuse_unarchived(const struct sc_archive *archive, uint64_t first, u
 		sc_err_next(err, "a backup or trial copy cannot archive them; to delete them "
 				 "anyway, add --drop-unarchived");
 	else
-		sc_err_next(
-			err,
-			"archive them with sc-seal --force --archive%s, or add --drop-unarchived",
-			sc_archive_observes(archive) ? " on the leader" : "");
+		sc_err_next(err, "archive them with sc-seal --force%s, or add --drop-unarchived",
+			    sc_archive_observes(archive) ? " on the leader" : "");
 	sc_err_cause(err, SC_CAUSE_UNARCHIVED);
 	sc_err_range(err, first, end - 1);
 	return SC_E_REFUSED;
@@ -72,6 +70,8 @@ static int open_verified(struct sc_log *log, enum sc_copy copy, uint64_t from, u
 	struct sc_archiver *archiver = *ret_archive;
 
 	*ret_next = from;
+	if (rc < 0)
+		sc_archive_advise_dropping(err);
 	if (!archiver)
 		return rc;
 	rc = sc_archive_check(archiver, from, end, false, &options, err);
@@ -121,8 +121,8 @@ static void survey_copies(struct sc_removal *r, struct sc_ranges *confirmed,
 	const struct sc_archive_options options = { .now_us = sc_wall_us() };
 	struct sc_offsets rows = { .next = r->first };
 	struct sc_err why;
-	int rc = sc_archive_open_owned(r->log, NULL, SC_ARCHIVE_DRY | SC_ARCHIVE_OBSERVE,
-				       &r->archiver, &why);
+	int rc = sc_archive_open_recorded(r->log, NULL, SC_ARCHIVE_DRY | SC_ARCHIVE_OBSERVE,
+					  &r->archiver, &why);
 
 	r->drops = true;
 	if (rc == 0 && !r->archiver)
