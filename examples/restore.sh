@@ -29,7 +29,7 @@ sc-log restore "$log" --archive "$archive"
 [ "$(sc-log verify "$log" | cut -d ' ' -f 1)" = "$hash" ] || give_up "the restored log has a different hash"
 echo "the restored log has the same hash"
 printf '{"n":501,"price":0.10}\n' | sc-log append "$log"
-sc-seal "$log" --archive "$archive"
+sc-seal "$log"
 in_archive 1049077 || give_up "the archive lacks the restored log's new row"
 
 # and the lost one, should it wake up, is refused

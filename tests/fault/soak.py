@@ -78,7 +78,7 @@ class Stream:
         ]
         self.provers = [Prover(soak, "verify", self, ("sc-log", "verify", "--json", self.log)),
                         Prover(soak, "proof", self, ("sc-catchup", self.archive, "--verify", "--json"))]
-        self.others = [Rival(soak, "rival", self, ("sc-seal", "--force", self.log)),
+        self.others = [Rival(soak, "rival", self, ("sc-seal", "--force", "--archive=none", self.log)),
                        Rival(soak, "reindex", self, ("sc-log", "reindex", self.log))]
         if retains:
             self.others.append(Migrator(soak, "migrator", self, ("sc-log", "migrate", self.log)))

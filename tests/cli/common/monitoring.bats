@@ -131,7 +131,7 @@ differs() { ! cmp -s "$1" "$2"; }
 	cp t/archive.state saved
 	sc-seal t --archive other --age none --new-archive
 	cp saved t/archive.state
-	sc-seal t --force
+	sc-seal t --force --archive none
 	run -2 sc-log check t --max-unarchived 10m
 	sc-seal t --archive other
 	rm t/archive.state

@@ -512,7 +512,6 @@ without() {
 	first=$(jq .earliest <<<"$stderr")
 	sc-catchup "$shelf/t" >got
 	same got <(sc-log read t --from "$first")
-	run -64 sc-seal t --keep-archive 7d
 	run -64 sc-seal t --archive s3:shelf
 	run -64 --separate-stderr sc-seal t --archive "$shelf" --keep-archive soon
 	[[ $stderr == *--keep-archive* ]]

@@ -110,7 +110,7 @@ shipped_rows() { sc-catchup A/t | wc -l; }
 	rows
 	run -74 env LD_PRELOAD="$SC_BUILD/fault/fail.so" SC_FAIL="rename:1+:5:$PWD/A:failed" \
 		ASAN_OPTIONS=verify_asan_link_order=0 sc-seal t --force -A A
-	sc-seal t
+	sc-seal t --archive none
 	verdict 0 2 maintenance
 	follow_advice
 	verdict 0 0 ''
@@ -122,7 +122,7 @@ shipped_rows() { sc-catchup A/t | wc -l; }
 	rows
 	kill_at_rename A sc-seal t --force -A A
 	verdict 90 2 maintenance
-	sc-seal t
+	sc-seal t --archive none
 	verdict 0 2 maintenance
 	follow_advice
 	rows
@@ -169,8 +169,8 @@ shipped_rows() { sc-catchup A/t | wc -l; }
 	[[ -z $output ]]
 	sc-seal t -A A --force
 	rows
-	TERM=dumb script -qec 'sc-seal t --force' /dev/null </dev/null | grep '5 rows wait to be archived'
-	sc-seal t -v 2>&1 | grep '5 rows wait to be archived'
+	TERM=dumb script -qec 'sc-seal t --force --archive none' /dev/null </dev/null | grep '5 rows wait to be archived'
+	sc-seal t --archive none -v 2>&1 | grep '5 rows wait to be archived'
 	verdict $((25 * 3600)) 0 ''
 	verdict $((27 * 3600)) 1 max-unarchived
 	follow_advice
@@ -295,7 +295,7 @@ seal_fails() {
 
 @test "an sc-seal that cannot start is critical after a minute" {
 	sc-seal t --force -A A
-	for arguments in 't -A s3:bucket' 't --ship' '. --keep-local 7x' 't -A A --metrics-file none/s.prom' 't ./t'; do
+	for arguments in 't -A s3:bucket' 't --jump 1' '. --keep-local 7x' 't -A A --metrics-file none/s.prom' 't ./t'; do
 		read -ra words <<<"$arguments"
 		seal_fails 0 "${words[@]}"
 		verdict 0 0 ''
@@ -307,7 +307,7 @@ seal_fails() {
 		follow_advice
 		[[ ! -e t/.status/maintenance ]]
 	done
-	seal_fails 0 t --ship --dry-run
+	seal_fails 0 t --jump 1 --dry-run
 	[[ ! -e t/.status/maintenance ]]
 	seal_fails 0 --watch t missing
 	verdict 9999 2 maintenance
@@ -317,12 +317,12 @@ seal_fails() {
 
 @test "wrong arguments raise no alarm at a terminal, but do from cron until the same job succeeds" {
 	sc-seal t --force -A A
-	for typo in 'sc-seal t --ship' 'sc-seal t -A B 2>errors' 'sc-seal t -A B </dev/null'; do
+	for typo in 'sc-seal t --jump 1' 'sc-seal t -A B 2>errors' 'sc-seal t -A B </dev/null'; do
 		TERM=dumb run ! script -qec "$typo" /dev/null </dev/null
 		verdict 9999 0 ''
 	done
 	seal_fails 0 t -A B
-	sc-seal t
+	sc-seal t --archive none
 	verdict 61 2 maintenance
 	follow_advice
 	verdict 9999 0 ''
@@ -377,7 +377,7 @@ retries_in_vain() {
 	sc-seal t --force -A A
 	rows
 	kill_at_rename A sc-seal t --force -A A
-	seal_fails 90 t --ship
+	seal_fails 90 t --jump 1
 	verdict 90 2 maintenance
 }
 

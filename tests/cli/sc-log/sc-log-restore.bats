@@ -53,10 +53,10 @@ shipped() { find shelf -name '*.blocks' | wc -l; }
 	same all got
 }
 
-@test "--ship takes a time or none, and is not without --archive" {
+@test "--ship takes a time or none, and needs an archive" {
 	make_log t 10
-	run -64 --separate-stderr sc-seal t --ship
-	[[ $stderr == *'--ship needs --archive'* ]]
+	run -78 --separate-stderr sc-seal t --ship
+	[[ $stderr == *'it has no archive'* ]]
 	run -64 --separate-stderr sc-seal t --take-over
 	[[ $stderr == *'--take-over needs --archive'* ]]
 	run -64 --separate-stderr sc-seal t --archive "$shelf" --jump 0
@@ -235,7 +235,7 @@ shipped() { find shelf -name '*.blocks' | wc -l; }
 	run -77 --separate-stderr sc-seal t --archive "$shelf" --ship
 	[[ $stderr == *'taken over by '*'its epoch is 3'* ]]
 	# what the other one had on its way comes late: it is passed over, and told
-	sc-seal --force t
+	sc-seal --force t --archive none
 	cp "$(find t/sealed -name '*450.ndjson.zst')" shelf/t/sealed/00000000000000000301-00000000000000000450.ndjson.zst
 	fill other/t 1 10
 	run -0 --separate-stderr sc-seal other/t --archive "$shelf" --ship -v

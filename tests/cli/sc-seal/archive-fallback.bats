@@ -15,7 +15,7 @@ teardown() { sc_teardown; }
 	rm -r t
 	sc-log restore t -A A
 	add 7 9
-	sc-seal t --compact
+	sc-seal t --archive none --compact
 	flip "$(segment A/t 1)"
 	add 10 12 --keep-rows 1 # the repair uploads the compacted segment
 	compacted=$(segment A/t 1)

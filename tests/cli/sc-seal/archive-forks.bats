@@ -38,7 +38,7 @@ teardown() { sc_teardown; }
 	seq 14 16 | sc-log append -q plain/t
 	seq 14 16 | sc-log append -q appended/t
 	for log in {plain,appended,unchanged}/t; do
-		sc-seal "$log" --force
+		sc-seal "$log" --force --archive none
 		flip "$(segment "$log" 4)"
 	done
 	for log in {plain,appended}/t; do

@@ -218,7 +218,7 @@ age_head() {
 	grow 3
 	for options in --force --force "--force --compact --target 1M"; do
 		append
-		sc-seal t --force
+		sc-seal t --force --archive none
 		tar cf before.tar t A
 		for ((call = 1; ; call++)); do
 			rm -rf t A killed

@@ -31,7 +31,7 @@ create_replicated() {
 @test "a restore does not blame an intact object for the lost host's damaged file" {
 	three
 	sc-seal t --archive A --keep-archive 1B
-	sc-seal t --compact
+	sc-seal t --archive none --compact
 	flip "$(segment t 1)"
 	run -65 sc-seal t --archive A --scrub 0
 	run -65 add 3001 4000
@@ -57,7 +57,7 @@ create_replicated() {
 	sc-seal t --archive A
 	seq 3 | sc-log append -q t --store "$store"
 	sc-log replicate --once other/t --store "$store"
-	sc-seal t --force
+	sc-seal t --force --archive none
 	sc-log trim t --before 4 --drop-unarchived
 	seq 4 6 | sc-log append -q t --store "$store"
 	sc-seal t --force --archive A
@@ -260,18 +260,4 @@ archive_stays_readable() {
 	sc-seal t --archive A --force --take-over
 	sc-log trim t --before 7
 	archive_stays_readable
-}
-
-@test "a watcher without --archive reports once that it does not update the archive" {
-	echo 1 | sc-log append -q --create watched
-	mkdir copies
-	sc-seal watched --archive copies --ship
-	start watcher sc-seal -v --watch --interval 10ms --age 100ms watched
-	wait_for grep -q 'add --archive, unless' watcher.err
-	echo 2 | sc-log append -q watched
-	wait_for grep -q 'sealed .*-2 ' watcher.err
-	stop watcher
-	[[ $(grep -c 'add --archive' watcher.err) == 1 ]]
-	run -0 sc-seal -v watched --archive copies --ship
-	[[ $output != *'add --archive'* && $(sc-catchup copies/watched) == $'[1,1]\n[2,2]' ]]
 }

@@ -35,7 +35,7 @@ reports() { jq -se ".[-1] | .first == $1 and .last == $2" <<<"$stderr"; }
 
 @test "retention without --archive uploads to the recorded archive first" {
 	seal 1 -A "$archive"
-	seal 2
+	seal 2 --archive none
 	run -0 sc-seal t --keep-rows 1 --dry-run
 	[[ $output == *'would upload segment 101-200'*'would remove segment 101-200'* ]]
 	archived 100
@@ -67,12 +67,12 @@ reports() { jq -se ".[-1] | .first == $1 and .last == $2" <<<"$stderr"; }
 
 @test "--drop-unarchived names what it drops, and so does the next upload" {
 	seal 1 -A "$archive"
-	seal 2
-	run -0 sc-seal t --drop-unarchived # the log records no limit
+	seal 2 --archive none
+	run -0 sc-seal t --archive none --drop-unarchived # the log records no limit
 	[[ -z $output ]]
-	run -0 sc-seal t --keep-rows 1 --drop-unarchived --dry-run
+	run -0 sc-seal t --archive none --keep-rows 1 --drop-unarchived --dry-run
 	[[ ${lines[0]} != *'not archived' && ${lines[1]} == *101-200*'not archived' ]]
-	run -0 --separate-stderr sc-seal t --keep-rows 1 --drop-unarchived --json
+	run -0 --separate-stderr sc-seal t --archive none --keep-rows 1 --drop-unarchived --json
 	[[ $stderr == *'dropped rows 101 to 200'* ]]
 	jq -e '[.removed[].unarchived] == [null, true]' <<<"$output"
 	run -0 --separate-stderr sc-seal t -A "$archive" --json
@@ -110,7 +110,7 @@ reports() { jq -se ".[-1] | .first == $1 and .last == $2" <<<"$stderr"; }
 
 @test "a truncated object does not count as a copy of a compacted segment" {
 	seal 2 -A "$archive"
-	sc-seal t --compact
+	sc-seal t --archive none --compact
 	truncate -s 10 "$(object 1)"
 	run -79 sc-log trim t --before 201
 	sc-seal t --keep-local 1B
@@ -119,8 +119,8 @@ reports() { jq -se ".[-1] | .first == $1 and .last == $2" <<<"$stderr"; }
 
 @test "a replay is refused at a hole, before and after the archive continues" {
 	seal 1 -A "$archive"
-	seal 2
-	sc-seal t --keep-rows 1 --drop-unarchived
+	seal 2 --archive none
+	sc-seal t --archive none --keep-rows 1 --drop-unarchived
 	for _ in before after; do
 		serve server t --replay-archive
 		for from in 1 earliest; do
@@ -143,9 +143,9 @@ reports() { jq -se ".[-1] | .first == $1 and .last == $2" <<<"$stderr"; }
 
 @test "a start time inside a hole does not skip the hole" {
 	seal 1 -A "$archive"
-	seal 2
+	seal 2 --archive none
 	time=$(sc-log read t --times --from 150 --count 1 | jq '.[1]')
-	sc-seal t --keep-rows 1 --drop-unarchived
+	sc-seal t --archive none --keep-rows 1 --drop-unarchived
 	sc-seal t -A "$archive"
 	for place in t "$archive/t"; do
 		run -65 --separate-stderr sc-catchup "$place" --since "$time" --json

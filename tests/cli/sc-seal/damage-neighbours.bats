@@ -224,7 +224,7 @@ partly_replaced() {
 	sc-log restore -q other/t -A A
 	for row in 1 2 3; do
 		echo $row | sc-log append -q t
-		sc-seal t --force
+		sc-seal t --force --archive none
 	done
 	rm "$(segment t 2)"
 	run -65 sc-catchup t

@@ -673,7 +673,7 @@ keeps_good_copy() {
 	mkdir other
 	cp -a t other
 	rm other/t/archive.json
-	sc-seal t --force
+	sc-seal t --force --archive none
 	sc-seal other/t -A A --take-over --force
 	seq 4 6 | sc-log append -q t
 	sc-seal t -A A --take-over --force

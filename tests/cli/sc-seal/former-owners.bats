@@ -87,7 +87,7 @@ take_over_until_sync() { # N DIRECTORY: it is killed before its Nth sync there
 			sc-seal t -A A --ship
 		done
 		for row in $(seq 4 "$last"); do echo "$row" | sc-log append -q b/t; done
-		sc-seal b/t --force
+		sc-seal b/t --force --archive none
 		seq $((last + 1)) 10 | sc-log append -q b/t
 		run -137 take_over_until_sync 1 b/t/sealed
 		[[ -f $(segment A/t 4) ]]
@@ -301,7 +301,7 @@ put_back_store() { # [SECONDS]: by which the clock was ahead then
 	update b
 	sc-seal b/t --force
 	echo '[10,2]' | lead a --mirror --sparse
-	sc-seal a/t --force
+	sc-seal a/t --force --archive none
 	sc-log trim a/t --before 11 --drop-unarchived
 	echo '[11,3]' | lead a --mirror --sparse
 	run -65 sc-seal a/t --force -A A

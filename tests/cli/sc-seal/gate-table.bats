@@ -69,9 +69,9 @@ table_has() { equal "$(sc-log info --json t | jq ".table.$1.rows")" "$2"; } # lo
 @test "trimmed rows do not reach the archive's table" {
 	fill --archive A
 	seq 301 400 | sc-log append -q t
-	sc-seal t --force
+	sc-seal t --force --archive none
 	sc-log trim t --before 311 --drop-unarchived
-	sc-seal t # the next cut of this Parquet file waits for an hour
+	sc-seal t --archive none # the next cut of this Parquet file waits for an hour
 	sc-log trim t --before 351 --drop-unarchived
 	sc-seal t --archive A
 	table_has archive 350

@@ -51,9 +51,9 @@ has_only() { sc-catchup "$1" --payload | cmp - <(seq "$2" "$3"); } # PLACE FIRST
 @test "after a clock jump, --drop-unarchived deletes only rows with a verified copy" {
 	add 1 1000
 	seq 1001 2000 | sc-log append -q t
-	sc-seal t --force
+	sc-seal t --force --archive none
 	shift_clock $((365 * 86400))
-	run -0 "${with_clock[@]}" sc-seal t --keep-local 7d --drop-unarchived
+	run -0 "${with_clock[@]}" sc-seal t --archive none --keep-local 7d --drop-unarchived
 	[[ $output == *'clock has jumped'* && ! -e $(segment t 1) && -e $(segment t 1001) ]]
 }
 
@@ -425,7 +425,7 @@ unreadable_move() {
 	add 1 10
 	for _ in 1 2 3; do
 		seq 10 | sc-log append -q t
-		sc-seal t --force --keep-local 1B --drop-unarchived
+		sc-seal t --force --archive none --keep-local 1B --drop-unarchived
 	done
 	add 41 50
 	for copy in t A/t; do

@@ -312,7 +312,7 @@ begins_after_damage() { # OPTION...
 	sc-seal t --archive A --ship
 	seq 11 20 | sc-log append -q t
 	sc-seal t --archive A --ship
-	sc-seal t --force
+	sc-seal t --force --archive none
 	rm t/sealed/* A/t/journal/*01-*
 	sc-seal t --accept-loss
 	sc-log read t --from 11 --payload | cmp - <(seq 11 20)

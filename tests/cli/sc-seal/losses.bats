@@ -367,9 +367,9 @@ lose_middle() {
 	add 1 1000
 	sc-seal t -A A --take-over
 	seq 1000 | sc-log append -q t
-	sc-seal t --force
+	sc-seal t --force --archive none
 	seq 1000 | sc-log append -q t
-	sc-seal t --force --keep-rows 1 --drop-unarchived
+	sc-seal t --force --archive none --keep-rows 1 --drop-unarchived
 	sc-seal t -A A --take-over
 	sc-log info t | grep dropped
 	sc-log check t --levels

@@ -149,7 +149,7 @@ fill() {
 	python3 -c 'for n in range(128):
     entry = f"{{\"kind\":\"disconnect\",\"began_us\":{2 * n + 1},\"ended_us\":{2 * n + 2},\"next_offset\":1"
     print(entry.ljust(126) + "}")' >small/t/outages.jsonl
-	sc-seal small/t
+	sc-seal small/t --archive none
 	rm small/t/log.copy.json # as an earlier trim on a full disk does
 	cat /dev/zero >small/ballast || :
 	sc-log trim small/t --before 6 --drop-unarchived

@@ -58,7 +58,7 @@ foresees() {
 	aged t
 	sc-seal t -A A --keep-archive 7d
 	echo 4 | sc-log append -q t
-	run -0 on_terminal sc-seal t --force --drop-unarchived --keep-local 1B
+	run -0 on_terminal sc-seal t --force --archive none --drop-unarchived --keep-local 1B
 	[[ $output == *'only copy of rows 1 to 2; deleted the local copy of row 3; deleted the only copy of row 4 ('* ]]
 }
 
@@ -102,7 +102,7 @@ foresees() {
 	foresees 'would compact' -A A --compact
 	seq 7 9 | sc-log append -q t
 	cp -r t/journal left
-	sc-seal t --force
+	sc-seal t --force --archive none
 	cp -n left/* t/journal || :
 	touch t/sealed/.seal.tmp
 	foresees 'would remove 2 files left'
