@@ -89,6 +89,7 @@ lacks_open_file() { [[ -z $(find "/proc/$1/fd" -lname "$2") ]]; } # PID PATTERN
 	replication_setup
 	rows 1 3 | lead a --create
 	sc-seal a/t --force --archive ar
+	lead a </dev/null # it publishes where the archive is
 	update b
 	cp ar/t/epoch.json owner
 	silently sc-seal b/t --force
