@@ -50,7 +50,7 @@ class Refusal:
     @property
     def places(self) -> list[str]:
         """The archive locations that the command may have used."""
-        given = self.command.options.get("--archive")
+        given = self.command.archive
         recorded = [self.log and self.log.archive, self.world.store and files.store_archive(self.world.store.path)]
         return ([files.directory(given)] if given else []) + [os.path.dirname(path) for path in recorded if path]
 
@@ -321,7 +321,7 @@ def again(r: Refusal, advised: str = "") -> Command:
         log = r.world.logs.get(command.path)
         if command.has("--store") and log and log.store:
             command.options["--store"] = log.store.url
-        if command.has("--archive") and log and log.archiving.place:
+        if command.archive and log and log.archiving.place:
             command.options["--archive"] = files.url(log.archiving.place)
     return command
 

@@ -77,6 +77,14 @@ def awaits_verification(world: World, log: Log, report: dict) -> set[str]:
     return problems
 
 
+def audit_accepted(world: World, log: Log, rows: set[Row]) -> None:
+    """sc-log info lists ROWS, which the operator has given up, as losses."""
+    info = world.shell.query(f"sc-log info {log.path}").lines
+    losses = [range(loss["first"], loss["last"] + 1) for loss in json.loads(info[0])["losses"]] if info else []
+    if unlisted := {row for row in rows if not any(row.offset in offsets for offsets in losses)}:
+        world.fault("unnamed", f"sc-log info {log.path} does not list the rows {spans(unlisted)}, which were given up")
+
+
 def audit_named(world: World, log: Log, stopped: Result) -> None:
     """A reader of LOG has STOPPED. Any offsets that it gives are named by info or check."""
     if "first" not in stopped.error:

@@ -4,13 +4,14 @@ import os
 
 import causes
 import files
+import findings
 import limits
 from causes import FOREIGN, LACKING
 from files import AGES, SIZES, ArchiveFiles
 from judges import Judge
 from repairs import Repairs
 from shell import Result
-from state import HOUR, Row, spans
+from state import DAY, HOUR, Row, spans
 
 SEAL_AGE = 300  # the default of --age
 ADOPTING = ("--take-over", "--new-archive", "--move-archive")  # these give a backup an archive of its own
@@ -130,12 +131,18 @@ class Seal(Deleting, commands=("sc-seal",)):
     writes_archive = True
 
     def before(self) -> None:
+        omits_archive = self.command.options.get("--archive") == "none"
+        if omits_archive:
+            self.command = self.command.copy()
+            del self.command.options["--archive"]
         super().before()
+        # Other runs use the archive only for retention and repairs.
+        self.syncs = self.command.has("--archive") or not omits_archive and self.reaches_recorded_archive()
         self.is_spared = self.local.has_inherited_limit and not self.command.has("--keep-local", "--keep-rows")
         self.apply_recorded_limits()
         limits.read_clock(self.world, self.log)
         command, found = self.command, self.found
-        self.repairs = Repairs(self.world, command, self.log, self.archive, found)
+        self.repairs = Repairs(self.world, command, self.log, self.archive, found, self.syncs)
         if self.repairs.curable and not self.world.full_disks:
             self.causes.discard({"damaged"})
         self.causes.discard(found.all)
@@ -154,13 +161,21 @@ class Seal(Deleting, commands=("sc-seal",)):
             found.discard(LACKING)
         self.causes.possible |= found.all
         self.may_idle = command.has("--watch") and command.has("--force")  # a later round with nothing new makes no request
-        if command.has("--archive") and not self.may_idle:
+        if self.syncs and not self.may_idle:
             self.causes.binding |= found.binding
         self.limited = command.has("--keep-rows", "--keep-local")
         self.causes.add("unarchived", self.log.store and self.limited and self.unverified(self.local.rows))
         self.causes.add("taken_over", self.log.store and self.archive.owner not in self.owners())
         self.causes.add("forked", causes.is_forked(self.log))
         self.causes.add("store-url", (self.limited or command.has("--keep-archive")) and causes.has_wrong_store_url(self.log))
+
+    def reaches_recorded_archive(self) -> bool:
+        """A backup or trial restore leaves the archive to its original. Another job may have a directory that is away."""
+        local = self.local
+        is_copy = not (self.log.store or local.epoch or self.is_misused_backup())
+        if is_copy or not self.path or self.path != (local.archive or local.shared_archive):
+            return False
+        return files.on_s3(self.path) or os.access(self.path, os.W_OK)
 
     def conclude(self, result: Result) -> None:
         """A takeover adopts another copy's decision to give the oldest rows up, if it names them."""
@@ -191,7 +206,7 @@ class Seal(Deleting, commands=("sc-seal",)):
     def apply_recorded_limits(self) -> None:
         """The command is judged as if it had the log's limits in place of its own, and for last copies also the newest."""
         world, log, given = self.world, self.log, self.command.options
-        contacts = self.command.has("--archive") or not self.command.has("--drop-unarchived")
+        contacts = self.syncs or not self.command.has("--drop-unarchived")
         self.newest = limits.newest(world, log, self.archive if contacts else None)
         self.newest_options = self.newest.over(given)
         self.command = self.command.copy()
@@ -300,6 +315,7 @@ class Seal(Deleting, commands=("sc-seal",)):
         self.record_jobs(result)
         if result.status == 0:
             self.check_sealed(local, archive)
+            self.check_periods(local)
         excused = world.incident and world.incident.stops_writers
         self.repairs.check(result, hindered=excused and result.refused or self.causes.all - LACKING - {"damaged", "outdated"})
         log.clock.withheld = False
@@ -312,7 +328,7 @@ class Seal(Deleting, commands=("sc-seal",)):
         renewed = self.command.has("--new-archive") and archive.stream and not self.archive.stream
         moved = local.archive == self.path and (renewed or self.path != log.archive)
         log.archive = local.archive or log.archive
-        used = self.command.has("--archive") and log.archive == self.path
+        used = self.syncs and log.archive == self.path
         ours = archive.stream == log.stream and not self.found.binding & FOREIGN
         accepts = self.command.has("--accept-loss") and log.archive == self.path
         usable = archive.stream == log.stream and not self.found.binding & FOREIGN - self.harmless() and not result.refused
@@ -343,8 +359,8 @@ class Seal(Deleting, commands=("sc-seal",)):
             log.noticed = set() if world.full else set(self.causes.binding)
         if result.refused or used and result.status == 0:
             log.failed = result.refused or causes.is_damaged(world, log)  # a replica that only observes still reports it
-        if used and result.status == 0 or moved:
-            archiving.place = files.directory(self.command.options["--archive"]) if used else archiving.place
+        if used and self.command.has("--archive") and (result.status == 0 or moved):
+            archiving.place = files.directory(self.command.options["--archive"])
         if local.skipped_to > self.local.skipped_to:
             if log.displaced_by and log.displaced_by == self.archive.owner and not moved:
                 self.fault("jumped", f"skipped to offset {local.skipped_to}, although the restored log has archived nothing")
@@ -373,7 +389,7 @@ class Seal(Deleting, commands=("sc-seal",)):
 
     def record_jobs(self, result: Result) -> None:
         """Only success at the same job clears a failure."""
-        jobs = {"sealing", "archiving"} if self.command.has("--archive") else {"sealing"}
+        jobs = {"sealing", "archiving"} if self.syncs else {"sealing"}
         if not result.refused:
             jobs.add("killed")
         if result.killed and (self.damaged or self.archive.unreadable):
@@ -382,7 +398,7 @@ class Seal(Deleting, commands=("sc-seal",)):
             self.log.failed_jobs |= {"table"}
         if result.status or result.killed:
             self.log.failed_jobs |= jobs
-        elif self.command.has("--archive") or not self.path:
+        elif self.syncs or not self.path:
             self.log.failed_jobs &= {"table"} if self.command.has("--no-table") else set()
         else:
             self.log.failed_jobs -= jobs
@@ -392,6 +408,8 @@ class Seal(Deleting, commands=("sc-seal",)):
         left = (rows - self.local.rows) & self.log.owed  # the others went to the new archive, and have expired in this run
         if left and must_warn and result.status == 0 and not result.messages:
             self.fault("silent", f"did not warn that only the old archive has the rows {spans(left)}")
+        if left and must_warn and result.status == 0:
+            findings.audit_accepted(self.world, self.log, left)
         # The copy of a replica follows its store to a new archive, as the other replicas do.
         in_use = [log for log in self.world.logs.values() if self.world.local(log).is_backup]
         backups = [b for b in [*self.world.backups.values(), *in_use] if b.stream == self.log.stream]
@@ -412,7 +430,7 @@ class Seal(Deleting, commands=("sc-seal",)):
         due = due or any(max(row.earliest, world.shell.started) < now - HOUR for row in future)
         if unsealed and (due or self.command.has("--force") or local.retired):
             self.fault("not-sealed", f"did not seal the rows {spans(unsealed)}")
-        if self.command.has("--archive") and (not self.log.store or archive.owner == local.owner):
+        if self.syncs and (not self.log.store or archive.owner == local.owner):
             # Shipping leaves no hole, and needs the previous owner's commit boundaries.
             ships = self.command.ships and not self.log.store and not self.log.archiving.dropped
             ships = ships and not causes.is_damaged(world, self.log) and not archive.sealed & local.journaled
@@ -421,6 +439,15 @@ class Seal(Deleting, commands=("sc-seal",)):
                 self.fault("not-done", f"did not archive the rows {spans(left)}")
             if left := local.aside - archive.aside - self.log.uploaded_aside:
                 self.fault("aside", f"did not archive the messages {sorted(left)}")
+
+    def check_periods(self, local: files.LogFiles) -> None:
+        """An age limit deletes whole segments, so a new one spans at most a day, or an eighth of its age."""
+        if self.world.clock_moved:
+            return
+        for rows in (rows for name, rows in local.segments.items() if rows and name not in self.local.segments):
+            times = [self.log.stamp(row) for row in rows]
+            if max(times) - min(times) > max(DAY, (self.world.shell.now - min(times)) / 8):
+                self.fault("not-sealed", f"put the rows {spans(rows)} into one segment, although they span several periods")
 
     def check_retention(self, local: files.LogFiles, archive: ArchiveFiles) -> None:
         """The oldest segment that is left is within the limits, or has no copy. A full disk is no excuse."""
@@ -442,7 +469,7 @@ class Seal(Deleting, commands=("sc-seal",)):
         stored = archive.segments
         segments = {name: rows for name, rows in stored.items() if not any(rows < longer for longer in stored.values())}
         segments = {name: rows for rows, name in {frozenset(rows): name for name, rows in segments.items()}.items()}
-        if len(segments) < 2 or not self.command.has("--archive") or archive.owner != local.owner or self.world.full:
+        if len(segments) < 2 or not self.syncs or archive.owner != local.owner or self.world.full:
             return
         oldest, size = next(iter(segments.values())), SIZES.get(self.command.options.get("--keep-archive"))
         has_expired_before = files.last(oldest).offset < files.load(f"{self.log.path}/archive.json").get("start", 0)

@@ -27,7 +27,8 @@ def record_limits(world: World, log: Log) -> None:
 
 class Retire(Judge, commands=("sc-log retire", "sc-log revive")):
     def after(self, result: Result) -> None:
-        if result.status == 0 and self.world.local(self.log).retired != (self.command.name == "sc-log retire"):
+        retires = self.command.name == "sc-log retire" and not self.command.has("--consumer")
+        if result.status == 0 and self.world.local(self.log).retired != retires:
             self.fault("not-done", "did not change the log")
 
 

@@ -13,7 +13,7 @@ import files
 from advice import run
 from audit import audit
 from damage import Damage
-from operations import archive_option, feed_and_seal, meanwhile, operation
+from operations import any_archive_option, archive_option, feed_and_seal, meanwhile, operation
 from state import Incident, Log, Row, World
 
 # The kinds of other files. Each is as likely as any other, however many files it has.
@@ -96,7 +96,7 @@ def check_archive(world: World, log: Log) -> None:
 
 @operation(2, about="damage", beside="leader")
 def scrub(world: World, log: Log) -> None:
-    run(world, f"sc-seal {log.path}{archive_option(log) * world.chance(0.5)} --scrub {world.pick(['0', '0', '1h'])}")
+    run(world, f"sc-seal {log.path}{any_archive_option(world, log, 0.5)} --scrub {world.pick(['0', '0', '1h'])}")
 
 
 def cure(world: World, log: Log) -> bool:

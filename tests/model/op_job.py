@@ -18,7 +18,8 @@ def some_limits(world: World, log: Log) -> str:
 @operation(1.5, about="limits clock damage", needs_space=True)
 def watch(world: World, log: Log) -> None:
     """Other operations happen between the rounds."""
-    text = f"sc-seal {log.path}{archive_option(log)}{some_limits(world, log)}"
+    relies_on_record = log.archive and world.variants.random() < 0.3
+    text = f"sc-seal {log.path}{archive_option(log) * (not relies_on_record)}{some_limits(world, log)}"
     world.watcher = Watcher(world, text, served=world.chance(0.3))
     rounds = world.pick([1, 2, 3])
     while world.watcher.round() and rounds and not world.faults:

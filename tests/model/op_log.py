@@ -10,7 +10,7 @@ import files
 from advice import run, send
 from appender import Appender
 from aside import capture_unmapped, delete_repeats
-from operations import archive_option, batch, create, feed_and_seal, operation, store_option
+from operations import any_archive_option, archive_option, batch, create, feed_and_seal, operation, other_job_option, store_option
 from shell import Command, Result, read_until
 from state import Log, Row, World, row_id, timeline
 
@@ -153,7 +153,7 @@ def sealing(world: World, log: Log) -> str:
 
 @operation(7, always=True, beside="leader backup routine")
 def seal(world: World, log: Log) -> None:
-    run(world, sealing(world, log) + archive_option(log) * world.chance(0.85))
+    run(world, sealing(world, log) + any_archive_option(world, log, 0.85))
 
 
 @operation(2, about="clock")
@@ -170,12 +170,12 @@ def ship(world: World, log: Log) -> None:
 @operation(5, always=True, beside="leader backup routine")
 def keep_local(world: World, log: Log) -> None:
     limit = world.pick(["--keep-rows 1", "--keep-rows 1", "--keep-rows 4", "--keep-local 1h", "--keep-local 1K"])
-    run(world, f"{sealing(world, log)}{archive_option(log) * world.chance(0.7)} {limit}")
+    run(world, f"{sealing(world, log)}{any_archive_option(world, log, 0.7)} {limit}")
 
 
 @operation(1, beside="leader backup")
 def drop_unarchived(world: World, log: Log) -> None:
-    run(world, f"{sealing(world, log)} --keep-rows 1 --drop-unarchived")
+    run(world, f"{sealing(world, log)}{other_job_option(world)} --keep-rows 1 --drop-unarchived")
 
 
 @operation(4, about="limits clock", beside="leader backup routine")

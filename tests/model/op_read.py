@@ -1,6 +1,9 @@
 """Readers that are too slow to run after every step."""
 
+import contextlib
 import json
+import subprocess
+from collections.abc import Iterator
 
 import causes
 import files
@@ -8,6 +11,8 @@ from audit import View, audit_output, view_of_archive, view_of_log
 from operations import operation
 from shell import get_stats, read_until
 from state import Log, Row, World, row_id, spans
+
+CATCHING_UP = ("--no-replay-archive", "--catch-up")  # the options of a server, and of a client that reads the archive itself
 
 
 def readable(world: World, log: Log) -> list[Row]:
@@ -114,36 +119,53 @@ def consumers(port: int) -> list[tuple[str, int]]:
     return [(consumer["name"], consumer["lag_rows"]) for consumer in get_stats(port)["streams"][0]["consumers"]]
 
 
+@contextlib.contextmanager
+def serving(world: World, log: Log, options: str) -> Iterator[tuple[subprocess.Popen, int | None]]:
+    """An sc-serve, and its port if it has started."""
+    child = world.shell.start(f"sc-serve {log.path} {options} --listen 127.0.0.1:0 --ready-fd 1".split())
+    ready = read_until(child, "\n")
+    port = json.loads(ready)["port"] if ready else None
+    world.shell.note(f"sc-serve {log.path} {options} --listen 127.0.0.1:{port or 0} & sleep 1")
+    yield child, port
+    world.shell.note("kill $!")
+    child.terminate()
+    result = world.shell.finish(child)
+    if not ready:
+        world.fault("no-cause", f"sc-serve {log.path} did not start; {result}")
+
+
+def subscribe_to_history(world: World, log: Log) -> None:
+    """With default options, a subscriber that asks for the earliest row has the contract of any other reader."""
+    with serving(world, log, "") as (_, port):
+        if port:
+            command = f"sc-sub ws://127.0.0.1:{port}/{log.name} --from earliest --until-end"
+            world.shell.note(command)
+            result = world.shell.query(command)
+            audit_output(world, command, result, [world.rows.get(line) for line in result.lines], view_of_log(world, log))
+
+
 @operation(2, on="local")
 def subscribe(world: World, log: Log) -> None:
-    """A subscriber resumes after a row, often the last one that the log has deleted."""
+    """A subscriber resumes after a row, often the last one that the log has deleted. Another one starts at the earliest."""
+    if not causes.damaged_rows(world, log) or readable(world, log):
+        subscribe_to_history(world, log)
     rows, local = readable(world, log), world.local(log).rows
     if len(rows) < 2:
         return
     deleted = [row for row in rows[:-1] if row not in local]
     cursor = world.pick(deleted[-1:] if deleted and world.chance(0.5) else rows[:-1])
     rows = rows[rows.index(cursor) + 1 :]
-    server, client = ("", "") if local.issuperset(rows) else world.pick([("--replay-archive", ""), ("", "--catch-up")])
-    if cursor.offset + 1 < log.restored_floor and not server:
-        client = "--catch-up"  # only the archive shows whether those offsets had rows
+    server, client = ("", "") if local.issuperset(rows) else world.pick([("", ""), CATCHING_UP])
     if causes.damaged_rows(world, log):
-        needs_deleted_rows = cursor.offset + 1 < world.local(log).floor
-        server, client = "--replay-archive" * needs_deleted_rows, ""
+        server, client = "", ""
     named = world.chance(0.3)
-    child = world.shell.start(f"sc-serve {log.path} {server} --listen 127.0.0.1:0 --ready-fd 1".split())
-    ready = read_until(child, "\n")
-    if ready:
-        port = json.loads(ready)["port"]
-        world.shell.note(f"sc-serve {log.path} {server} --listen 127.0.0.1:{port} & sleep 1")
+    with serving(world, log, server) as (child, port):
+        if not port:
+            return
         client += " --name job" * named
         expect(world, f"sc-sub ws://127.0.0.1:{port}/{log.name} --after {cursor.offset} --until-end {client}", rows)
         if named and not world.faults:
             world.shell.wait_until(child, lambda: consumers(port) == [("job", 0)], "list the consumer without a lag")
-        world.shell.note("kill $!")
-    child.terminate()
-    result = world.shell.finish(child)
-    if not ready:
-        world.fault("no-cause", f"sc-serve {log.path} did not start; {result}")
 
 
 @operation(4, about="damage", beside="routine")

@@ -67,6 +67,16 @@ def archive_option(log: Log) -> str:
     return f" --archive {files.url(log.archiving.place)}" if log.archiving.place else ""
 
 
+def other_job_option(world: World) -> str:
+    """A job that names no archive uses the recorded one, unless it leaves that to another job."""
+    return " --archive none" * (world.variants.random() < 0.5)
+
+
+def any_archive_option(world: World, log: Log, chance: float) -> str:
+    """The job's own --archive with that CHANCE."""
+    return archive_option(log) if world.chance(chance) else other_job_option(world)
+
+
 def batch(world: World) -> list[str]:
     """Most batches have one size, so that different timelines have segments with the same names and sizes."""
     return world.messages(world.pick([3, 3, 3, 3, 3, 6, 1]))

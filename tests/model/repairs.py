@@ -7,10 +7,10 @@ from state import Log, World, spans
 
 
 class Repairs:
-    """Created before the run. FOUND is what causes.of_archive finds wrong with its ARCHIVE."""
+    """Created before the run. FOUND is what causes.of_archive finds wrong with its ARCHIVE, which the run SYNCS or not."""
 
-    def __init__(self, world: World, command: Command, log: Log, archive: ArchiveFiles, found: causes.Causes) -> None:
-        self.world, self.command, self.log, self.path = world, command, log, archive.path
+    def __init__(self, world: World, command: Command, log: Log, archive: ArchiveFiles, found: causes.Causes, syncs: bool) -> None:
+        self.world, self.command, self.log, self.path, self.syncs = world, command, log, archive.path, syncs
         local = world.local(log)
         self.usable = archive.stream == log.stream and not found.all & causes.FOREIGN
         self.owner = self.usable and archive.owner == local.owner
@@ -26,7 +26,7 @@ class Repairs:
         evident -= set() if command.has("--check-archive") else archive.unwatched
         self.seen_in_log = self.in_log if scrubs else self.in_log - log.flipped if looks else set()
         self.seen_in_archive = self.in_archive if scrubs else self.in_archive & evident if looks else set()
-        if not self.owner or not (scrubs or command.has("--archive")):
+        if not self.owner or not (scrubs or syncs):
             self.seen_in_archive = set()
         # A file is repaired whole or not at all.
         self.due_in_log = self.seen_in_log if self.in_log <= sources else set()
@@ -37,7 +37,7 @@ class Repairs:
         if not self.owner:
             return self.command.options.get("--scrub") == "0"
         has_deleted = self.world.local(self.log).floor > self.floor and not self.command.has("--drop-unarchived")
-        return has_deleted or self.command.has("--archive", "--scrub")
+        return has_deleted or self.syncs or self.command.has("--scrub")
 
     def check(self, result: Result, hindered: bool) -> None:
         world, log = self.world, self.log

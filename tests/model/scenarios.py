@@ -1,11 +1,16 @@
 """Sequences that random steps seldom produce. Some seeds end with one, on a new local log, under the usual judges."""
 
+import json
 from collections.abc import Callable
 
+import files
 from advice import run, send
 from appender import Appender
-from operations import archive_option, feed_and_seal
-from state import DAY, Log, World
+from findings import BEHIND
+from judges import perform
+from operations import archive_option, batch, feed_and_seal
+from shell import Command
+from state import DAY, HOUR, Log, World
 
 Scenario = Callable[[World, Log], None]
 
@@ -40,7 +45,51 @@ def overtake_appender(world: World, log: Log) -> None:
     first.stop()
 
 
+def expect_consumer(world: World, log: Log, level: str | None) -> None:
+    report = json.loads(world.shell.query(f"sc-log check {log.path}").lines[0])
+    found = next((problem["level"] for problem in report["problems"] if problem["kind"] == "consumer"), None)
+    if found != level:
+        world.fault("silent" if level else "check-alarm", f"sc-log check {log.path} says '{report['message']}', and not {level}")
+
+
+def overtake_consumer(world: World, log: Log) -> None:
+    """A consumer stops after one row. It is behind while the archive has its next ones, and a fault once they have expired."""
+    job = f"sc-seal {log.path} --force"
+    run(world, f"sc-log append {log.path}", world.messages(3))
+    run(world, f"{job}{archive_option(log)}")
+    run(world, f"sc-log read {log.path} --name slow --count 1")
+    world.shell.pass_time(2 * DAY)
+    feed_and_seal(world, log, 1)
+    run(world, f"{job} --keep-local 1h")
+    expect_consumer(world, log, "warning")
+    run(world, f"{job} --keep-archive 1d")
+    expect_consumer(world, log, "critical")
+    run(world, f"sc-log retire {log.path} --consumer slow")
+    expect_consumer(world, log, None)
+
+
+def seal_without_disk(world: World, log: Log) -> None:
+    """A job that names no archive leaves an absent one to another job, until a row has waited too long for that."""
+    place = log.archiving.place
+    feed_and_seal(world, log, 1)
+    if files.on_s3(place):
+        return
+    world.away[place] = world.fresh("unmounted")
+    world.shell.sh(f"mv {place} {world.away[place]}; mkdir {place}")
+    run(world, f"sc-log append {log.path}", batch(world))
+    for wait, options, must_fail in (BEHIND - HOUR, "", False), (2 * HOUR, "", True), (0, " --archive none", False):
+        world.shell.pass_time(wait)
+        command = Command(f"sc-seal {log.path}{options}")
+        result = perform(world, command)
+        if must_fail and not result.refused:
+            world.fault("accepted", f"{command} succeeded, although a row has waited over 26 hours for the archive")
+        elif not must_fail and (result.status or result.messages):
+            world.fault("no-cause", f"{command} did not leave the archive to another job; {result}")
+    world.bring_back(place)
+    run(world, f"sc-seal {log.path}", insist=True)
+
+
 def scenario_of(seed: int) -> Scenario | None:
     """Any five consecutive seeds have each one."""
-    turns = [None, None, None, expire_by_outdated_limit, overtake_appender]
+    turns = [None, overtake_consumer, seal_without_disk, expire_by_outdated_limit, overtake_appender]
     return turns[seed % len(turns)]

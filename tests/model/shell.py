@@ -22,9 +22,9 @@ PATIENCE_S = 30  # two default leases; the operator then reads the warnings of a
 
 # Options that are followed by a value.
 VALUED = set(
-    "--after --age --archive --backup --before --count --from --interval --jump --keep-archive --keep-local --keep-rows "
-    "--keep-store --lease-ttl --lines --listen --log --metrics-file --poll --ready-fd --resume --resume-start --schema "
-    "--scrub --seal-options --ship --skip-bad --source --store --to".split()
+    "--after --age --archive --backup --before --consumer --count --from --interval --jump --keep-archive --keep-local "
+    "--keep-rows --keep-store --lease-ttl --lines --listen --log --metrics-file --name --poll --ready-fd --resume "
+    "--resume-start --schema --scrub --seal-options --ship --skip-bad --source --store --to".split()
 )
 
 SECOND_USER = 1500
@@ -63,9 +63,15 @@ class Command:
         return os.path.relpath(self.operands[0])
 
     @property
+    def archive(self) -> str | None:
+        """The location that --archive names."""
+        place = self.options.get("--archive")
+        return None if place == "none" else place
+
+    @property
     def ships(self) -> bool:
-        """Whether sc-seal uploads unsealed rows. The model's watchers never have --ship."""
-        return self.has("--archive") and not self.has("--watch") and self.options.get("--ship") != "none"
+        """Whether sc-seal uploads unsealed rows, if it uploads at all. The model's watchers never have --ship."""
+        return not self.has("--watch") and self.options.get("--ship") != "none"
 
     def has(self, *options: str) -> bool:
         return any(option in self.options for option in options)
