@@ -16,8 +16,8 @@ first=$(sc-log info "$log" --json | jq .first)
 [ "$first" -gt 20000 ] || give_up "the log still holds offset $first"
 echo "the log holds offsets $first to 30000, the archive all of them"
 
-# A subscriber that was away for long is refused, and catches up.
-serve "$log"
+# This server does not read the archive. A subscriber that was away for long is refused, and catches up.
+serve --no-replay-archive "$log"
 echo 12345 >"$work/cursor"
 if sc-sub "$url/trades" --cursor "$work/cursor" --until-end >"$work/out" 2>"$work/refused"; then
 	give_up "offset 12346 was not refused"

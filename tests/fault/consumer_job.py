@@ -107,7 +107,7 @@ class Job:
         if self.case.sink == "sc-pub":
             self.servers["copy"] = Server(self.folder, "copy", "--publish", self.copy)
         if self.case.reader == "sub":
-            self.servers["src"] = Server(self.folder, "src", self.source)
+            self.servers["src"] = Server(self.folder, "src", "--no-replay-archive", self.source)
 
     def reader_command(self):
         case = self.case

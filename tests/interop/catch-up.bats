@@ -38,7 +38,7 @@ make_log() {
 	sc-seal t --force --target 8K --archive "$shelf" --keep-rows 300
 	fill 3801 4000
 	[[ $(sc-log info t --json | jq .first) -gt 3000 ]]
-	serve server t
+	serve server --no-replay-archive t
 }
 
 caught_up() { # caught_up ARGUMENT...: all rows, into got
@@ -142,7 +142,7 @@ for n, line in enumerate(sys.stdin):
     sys.stdout.write(line)
     if n % 1000 == 0: time.sleep(0.02)'"
 	# a server that replays little: what is neither here nor there ends it, and a script starts it again
-	serve small --max-replay 4000 t
+	serve small --no-replay-archive --max-replay 4000 t
 	start script sh -c "until sc-sub $url/t --cursor c \$([ -e c ] || echo --offset 1) --catch-up --catch-up-rounds 1000 --archive $shelf \
 		--to 60000 >>script.got 2>>script.log; do [ \$? -eq 79 ] || exit 1; done"
 	await append

@@ -108,9 +108,9 @@ build_history() {
 	[ "$(scenario history "$url/renamed?wire=4")" = "file://$(pwd -P)/data/trades/trades.metadata/version-hint.text" ]
 }
 
-@test "catch_up and snapshots read evicted rows from S3, with default server flags" {
+@test "catch_up and snapshots read evicted rows from S3, if the server does not replay them" {
 	use_s3
-	serve server data/trades
+	serve server --no-replay-archive data/trades
 	build_history --archive s3://bucket/prod
 	sc-log trim --before 201 data/trades
 	[ "$(scenario history "$url/trades?wire=5")" = s3://bucket/prod/trades/trades.metadata/version-hint.text ]
@@ -119,7 +119,7 @@ build_history() {
 # old_catch_up WIRE SEAL_OPTION PYTHON...
 old_catch_up() {
 	use_s3
-	serve server data/trades
+	serve server --no-replay-archive data/trades
 	printf '{"event_ts":%d,"price":1.5,"side":"b"}\n' {1..20} | sc-log append data/trades >want
 	sc-seal --force --table "$2" --archive s3://bucket/prod data/trades
 	sc-log append data/trades <<<'{"event_ts":21,"price":1.5}' >>want

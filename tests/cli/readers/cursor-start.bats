@@ -141,7 +141,7 @@ serve_durable() {
 	sc-seal -q t --force --archive archive
 	seq 6 8 | sc-log append -q t
 	sc-log trim -q t --before 6
-	serve server t
+	serve server --no-replay-archive t
 	set -- "$url/t" --catch-up --archive archive
 	prints <(seq 6 8) sub "$@" --cursor c --offset earliest
 	prints <(seq 8) sub "$@" --cursor d --from earliest

@@ -85,7 +85,7 @@ teardown() {
 	seq 301 310 | sc-log append -q t
 	sc-seal t --archive A --force --keep-rows 1
 	[[ $(sc-log read t | wc -l) == 310 ]]
-	serve server t
+	serve server --no-replay-archive t
 	run -0 --separate-stderr sc-sub "$url/t" --start earliest --until-end
 	[[ $stderr == *'add --catch-up' ]]
 	[[ $(sc-sub "$url/t" --start earliest --until-end --catch-up | wc -l) == 310 ]]

@@ -47,7 +47,7 @@ all_give() { for reader in read_log catchup sub; do gives "$1" "$reader" "${@:2}
 	archive=()
 	for step in true 'sc-seal t --force --archive A' 'sc-log trim t --before '{3,5,6,10}; do
 		$step
-		serve server t
+		serve server --no-replay-archive t
 		[[ ! -d A/t ]] || archive=(--archive A)
 		agree "$ALL"
 		agree 'disconnect@3 gap@6 start@6' --where '. < 0'

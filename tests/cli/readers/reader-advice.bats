@@ -15,7 +15,7 @@ setup() {
 	sc-seal -q aged --force
 	add aged 3 3
 	sc-seal -q aged --force --archive A --keep-rows 1
-	serve server prices aged
+	serve server --no-replay-archive prices aged
 }
 
 teardown() { sc_teardown; }

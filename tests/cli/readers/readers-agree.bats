@@ -142,7 +142,7 @@ readers_agree() {
 	local from reader history_readers=(log_read_archive catchup sub_catch_up sub_replay)
 
 	[[ ! -f ${SC_DUCKDB:-} ]] || history_readers+=(sql)
-	serve plain t
+	serve plain t --no-replay-archive
 	plain=$url
 	serve replaying t --replay-archive
 	replaying=$url
@@ -327,7 +327,7 @@ displace() { sc-log restore -q other/t --archive archive >/dev/null 2>&1; }
 	echo 0 | sc-log append -q other/t
 	sc-seal -q other/t --archive archive --ship
 	trim 7 --drop-unarchived
-	serve server t
+	serve server --no-replay-archive t
 	sc-sub "$url/t" --from 1 --until-end --catch-up >got
 	cmp got all
 	trim 10 --drop-unarchived
@@ -346,7 +346,7 @@ displace() { sc-log restore -q other/t --archive archive >/dev/null 2>&1; }
 	build restore
 	trim "${firsts[2]}"
 	since=@$(($(sc-catchup archive/t --times --last 1 | cut -d, -f2) + 1))
-	serve server t --max-replay 6
+	serve server --no-replay-archive t --max-replay 6
 	sc-sub "$url/t" --from 1 --until-end --catch-up >got
 	cmp got all
 	serve replaying t --replay-archive --max-replay 6
@@ -514,7 +514,7 @@ displace() { sc-log restore -q other/t --archive archive >/dev/null 2>&1; }
 	archived=2
 	build mirror
 	trim 100
-	serve server t
+	serve server --no-replay-archive t
 	run -0 curl -s -H 'Accept: text/event-stream' "http://127.0.0.1:$port/t?offset=7"
 	[[ $output == *'"offset":7,"earliest":100,"archive":null,"removed":6}'* ]]
 	run -0 --separate-stderr sc-sub "$url/t" --from 1 --until-end --catch-up --archive archive

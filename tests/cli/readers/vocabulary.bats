@@ -74,7 +74,7 @@ compare() { # [SC-SUB OPTION...]; each case is the number of rows, then the opti
 
 @test "--catch-up with evicted rows" {
 	evict
-	serve server t
+	serve server --no-replay-archive t
 	compare --catch-up
 	run -0 --separate-stderr sub --last 8 --count 1 --catch-up --archive archive
 	[[ $output == '[5,'* ]]
@@ -86,13 +86,13 @@ compare() { # [SC-SUB OPTION...]; each case is the number of rows, then the opti
 	serve server t --max-replay 2
 	compare --catch-up
 	evict
-	serve server t --replay-archive
+	serve server t
 	compare
 }
 
 @test "removed rows that match refuse --since, but not --last" {
 	evict
-	serve server t
+	serve server --no-replay-archive t
 	run -79 --separate-stderr sub --since "$t4" --until-end
 	[[ -z $output && $stderr == *'removed rows'*'--from earliest'* ]]
 	run -0 --separate-stderr sub --last 4 --until-end

@@ -81,7 +81,7 @@ refuses() {
 
 @test "--since is refused if the archive has removed them too" {
 	sc-seal -q t --archive ar --keep-rows 1
-	serve server t
+	serve server --no-replay-archive t
 	direct=$url
 	run -79 sc-sub "$url/t" --until-end --since "$(day 1)"
 	[[ $output == *'add --catch-up'* ]]

@@ -162,7 +162,7 @@ prints() { # FIRST LAST ARGUMENT...
 		[[ $output == *'rows from offset 6 to 8'*'--from 9'* ]]
 	done
 	prints 9 10 t --from 9
-	serve server t
+	serve server --no-replay-archive t
 	for option in "--since=$since" --last=4; do
 		run -79 sc-sub "$url/t" --catch-up --until-end "$option"
 		[[ $output == *'6 to 8'*'--from 9'* ]]
@@ -238,7 +238,7 @@ lose_trimmed_first_piece() {
 @test "sc-sub --last warns if the archive cannot count its rows" {
 	lose_trimmed_first_piece
 	sc-seal t --archive A --accept-loss
-	serve server t
+	serve server --no-replay-archive t
 	run -0 --separate-stderr sc-sub "$url/t" --catch-up --last 9 --until-end
 	[[ $stderr == *'cannot count them'* ]]
 }

@@ -31,7 +31,7 @@ advises() {
 log_and_server_advise() {
 	is_silent 5 sc-log tail t -n 5
 	is_silent 10 sc-log read t --from 21
-	serve server t
+	serve server --no-replay-archive t
 	advises sc-sub "$url/t" --catch-up --start earliest --cursor c --until-end
 	warns sc-sub -q "$url/t" --from earliest --until-end
 	is_silent 10 sc-sub "$url/t" --from 21 --until-end

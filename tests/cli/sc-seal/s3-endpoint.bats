@@ -36,7 +36,7 @@ blames_endpoint() { # COMMAND...
 	sc-log trim -q t --before 6
 	blames_endpoint sc-catchup t
 	blames_endpoint sc-log read t --archive "$archive"
-	serve server t
+	serve server --no-replay-archive t
 	blames_endpoint sc-sub "$url/t" --catch-up --archive "$archive" --from 1 --until-end
 	blames_endpoint sc-sub "$url/t" --catch-up --from 1 --until-end
 	[[ $(sc-catchup t | wc -l) == 5 ]]

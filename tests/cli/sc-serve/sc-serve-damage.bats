@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# Without --replay-archive, sc-serve fills the holes of a log from its archive. It calls rows lost only if they have no copy.
+# sc-serve fills the holes of a log from its archive. It calls rows lost only if they have no copy.
 # shellcheck disable=SC2154 # bats, common.bash and damage.bash set the variables
 
 load ../../lib/common
@@ -41,7 +41,7 @@ loses() { # FIRST LAST OPTION...
 	sc-seal t --keep-rows 2000
 	rm "$(segment t 1001)"
 	run -1 sc-log reindex t
-	serve server t
+	serve server --no-replay-archive t
 	replays_from 1001 --from earliest
 	replays_from 1001 --last 2000
 	replays_from 1501 --last 1500
@@ -126,7 +126,7 @@ loses() { # FIRST LAST OPTION...
 @test "--catch-up does not need a damaged object whose rows the server has" {
 	sc-log trim t --before 1001
 	flip "$(segment A/t 2001)"
-	serve server t
+	serve server --no-replay-archive t
 	replays_from 1 --from 1 --catch-up 2>warnings
 	grep "2001-.*asking the server for the rest" warnings
 }
@@ -136,7 +136,7 @@ loses() { # FIRST LAST OPTION...
 	add 3001 4000
 	after=$(sc-log read t --from 3001 | jq -s '.[0][0]')
 	sc-log trim t --before "$after"
-	serve server t
+	serve server --no-replay-archive t
 	for harm in flip 'truncate -s 100' rm; do
 		$harm "$(segment A/t "$after")"
 		replay --from 1 --catch-up | cmp - <(seq 4000)

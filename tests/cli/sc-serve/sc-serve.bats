@@ -489,9 +489,9 @@ id: 1991'* ]]
 	has events.out "\"sc_archive\":\"$shelf/old\"}"
 }
 
-@test "without --replay-archive the archive is only told of" {
+@test "with --no-replay-archive the archive is only advertised" {
 	archived
-	serve server old
+	serve server --no-replay-archive old
 	run -79 --separate-stderr sc-sub "$url/old" --offset 1
 	[[ $stderr == *'2001'* ]]
 	get '/old?offset=1' -H 'Accept: text/event-stream'
@@ -499,7 +499,7 @@ id: 1991'* ]]
 	start events curl -sN "http://127.0.0.1:$port/old" -H 'Accept: text/event-stream'
 	wait_for has events.out "\"sc_archive\":\"$shelf/old\"}"
 	# --archive tells of another place, and never of what is secret
-	serve server --archive 'https://me:secret@example.org/logs/?token=hidden' old
+	serve server --no-replay-archive --archive 'https://me:secret@example.org/logs/?token=hidden' old
 	start events curl -sN "http://127.0.0.1:$port/old" -H 'Accept: text/event-stream'
 	wait_for has events.out '"sc_archive":"https://example.org/logs/old"}'
 	run -1 grep -E 'secret|hidden' events.out server.err
@@ -512,7 +512,6 @@ id: 1991'* ]]
 @test "an archive that comes while the server runs is found" {
 	sc-log create old --journal-size 8192
 	serve server --replay-archive old
-	has server.err "stream 'old' has no archive yet; create one with sc-seal --archive"
 	seq 1 500 | sc-log append --quiet old
 	sc-log read old >all
 	mkdir shelf

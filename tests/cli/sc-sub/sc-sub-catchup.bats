@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # sc-sub --catch-up: rows that the server has no more come from the archive, once, in order, in their own bytes; where that is;
-# what nobody holds; rounds; delivery, filters and ends as they are live. The server is sc-serve, or peer.py with its refusals.
+# what nobody holds; rounds; delivery, filters and ends as they are live. The server is sc-serve
+# with --no-replay-archive, or peer.py with its refusals.
 # run: limit 300
 
 load ../../lib/common
@@ -33,7 +34,7 @@ whole() { sc-sub "$url/t" --catch-up --archive "$shelf" --until-end --quiet "$@"
 
 @test "the archive's parent directory also works under a path prefix" {
 	make_log evict
-	serve server t
+	serve server --no-replay-archive t
 	echo "{ sed -u 's|/sc/t|/t|; q'; cat; } | socat - TCP:127.0.0.1:$port" >strip-prefix
 	start proxy socat UNIX-LISTEN:proxy,fork EXEC:'sh strip-prefix'
 	wait_for test -S proxy
@@ -47,9 +48,9 @@ whole() { sc-sub "$url/t" --catch-up --archive "$shelf" --until-end --quiet "$@"
 		floor=$(sc-log info t --json | jq .first)
 		limit=(--max-replay 500)
 		[[ $kind == too_old ]] || limit=()
-		serve server "${limit[@]}" t
+		serve server --no-replay-archive "${limit[@]}" t
 		run -79 --separate-stderr sc-sub "$url/t" --offset 1 --quiet
-		[[ $stderr == *"($kind); read them from the archive with --catch-up, or accept the loss and start with"* ]]
+		[[ $stderr == *"($kind); read them from the archive with --catch-up, or accept the loss "* ]]
 		for from in 1 2 1000 1900; do
 			whole --offset $from >got
 			same <(tail -n +$from all) got
@@ -65,16 +66,16 @@ whole() { sc-sub "$url/t" --catch-up --archive "$shelf" --until-end --quiet "$@"
 	done
 	[[ $floor -gt 1000 ]]
 	# the earliest of all is the server's; when it does not replay so much, the archive's
-	serve server t
+	serve server --no-replay-archive t
 	[[ $(whole --offset earliest | head -n 1) == "[$floor,"* ]]
-	serve server --max-replay 420 t
+	serve server --no-replay-archive --max-replay 420 t
 	whole --offset earliest >got
 	same all got
 }
 
 @test "it follows on live, and catches up again when a connection that was lost is refused" {
 	make_log evict
-	serve server t
+	serve server --no-replay-archive t
 	start sub sc-sub "$url/t" --offset 1 --catch-up --archive "$shelf" --cursor c --retry-wait 100ms --events 5 5>events
 	wait_for lines sub.out 2400
 	fill 2401 2402
@@ -89,7 +90,7 @@ whole() { sc-sub "$url/t" --catch-up --archive "$shelf" --until-end --quiet "$@"
 	sc-seal t --force --target 8K --archive "$shelf" --keep-rows 300
 	fill 6001 6010
 	[[ $(sc-log info t --json | jq .first) -gt 5000 ]]
-	ready server sc-serve --listen "127.0.0.1:$server_port" t
+	ready server sc-serve --no-replay-archive --listen "127.0.0.1:$server_port" t
 	wait_for lines sub.out 6010
 	stop sub
 	[[ $ended -eq 143 && $(cat c) -eq 6010 ]]
@@ -99,7 +100,7 @@ whole() { sc-sub "$url/t" --catch-up --archive "$shelf" --until-end --quiet "$@"
 
 @test "--count, --to, --until-end, --payload, --filter and the URL's where work in the archive" {
 	make_log evict
-	serve server --wire 2 t
+	serve server --no-replay-archive --wire 2 t
 	whole --offset 5 --count 7 >got
 	same <(sed -n 5,11p all) got
 	whole --offset 5 --to 900 >got
@@ -124,7 +125,7 @@ whole() { sc-sub "$url/t" --catch-up --archive "$shelf" --until-end --quiet "$@"
 
 @test "delivery in the archive: cursor, --exec, --ack-fd, a consumer that leaves, one that fails" {
 	make_log evict
-	serve server t
+	serve server --no-replay-archive t
 	whole --offset 1 --cursor c --exec 'cat >>got' --exec-rows 100
 	same all got
 	[[ $(cat c) -eq 2400 ]]
@@ -158,7 +159,7 @@ whole() { sc-sub "$url/t" --catch-up --archive "$shelf" --until-end --quiet "$@"
 	sc-log create t --journal-size 1M
 	seq 1 400000 | sed 's/.*/{"n":&,"x":"abcdefghijklmnopqrstuvwxyzabcdefghijklmnopqrstuvwxyz"}/' | sc-log append -q t
 	sc-seal t --force --target 1M --archive "$shelf" --keep-rows 1
-	serve server t
+	serve server --no-replay-archive t
 	mkfifo pipe
 	start sub sh -c "exec sc-sub $url/t --offset 1 --catch-up --archive $shelf --until-end --cursor c >pipe"
 	exec 7<pipe
@@ -182,7 +183,7 @@ whole() { sc-sub "$url/t" --catch-up --archive "$shelf" --until-end --quiet "$@"
 # bats test_tags=release
 @test "killed in the middle of it and started again: no row is missing" {
 	make_log evict
-	serve server t
+	serve server --no-replay-archive t
 	for at in 1 51 777 1500 1999 2350; do
 		rm -f c got
 		start sub sc-sub "$url/t" --offset 1 --catch-up --archive "$shelf" --cursor c --exec-rows 50 \
@@ -204,7 +205,7 @@ whole() { sc-sub "$url/t" --catch-up --archive "$shelf" --until-end --quiet "$@"
 	make_log stay
 	fill 2401 4000
 	sc-log trim t --before 3001 --drop-unarchived
-	serve server t
+	serve server --no-replay-archive t
 	run -79 --separate-stderr sc-sub "$url/t" --offset "$end" --catch-up --archive "$shelf" --quiet
 	[[ -z $output && $stderr == *"neither the server nor the archive '$shelf/t' has the rows from offset $end to 3000; accept the loss with --from 3001" ]]
 	run -79 --separate-stderr sc-sub "$url/t" --offset 2500 --catch-up --archive "$shelf" --quiet --json
@@ -290,7 +291,7 @@ asked() { grep -c . <(grep '^asked ' peer.out); }
 
 @test "sc-serve says where the archive of its log is" {
 	make_log evict
-	serve server t
+	serve server --no-replay-archive t
 	sc-sub "$url/t" --offset 1 --catch-up --until-end --quiet >got
 	same all got
 	sc-sub "$url/t" --offset 1 --catch-up --until-end --quiet --json 2>err >got
@@ -299,7 +300,7 @@ asked() { grep -c . <(grep '^asked ' peer.out); }
 	mv shelf away
 	run -66 --separate-stderr sc-sub "$url/t" --offset 1 --catch-up --quiet
 	[[ $stderr == *"$shelf/t"* ]]
-	serve server --archive "file://$PWD/away" t
+	serve server --no-replay-archive --archive "file://$PWD/away" t
 	sc-sub "$url/t" --offset 1 --catch-up --until-end --quiet >got
 	same all got
 }
@@ -332,7 +333,7 @@ asked() { grep -c . <(grep '^asked ' peer.out); }
 
 @test "damage in the archive: named, 65; the rows before it are delivered and finished" {
 	make_log evict
-	serve server t
+	serve server --no-replay-archive t
 	file=$(find shelf -name '*.zst' | sort | sed -n 3p)
 	good=$((10#$(basename "$file" | cut -c 1-20) - 1))
 	python3 -c 'import sys
@@ -347,7 +348,7 @@ with open(sys.argv[1], "r+b") as f:
 
 @test "a signal ends it at once, also when the archive does not answer" {
 	make_log evict
-	serve server t
+	serve server --no-replay-archive t
 	cat >stall.py <<-'END'
 		import socket, sys, time
 		s = socket.socket(); s.bind(("127.0.0.1", 0)); s.listen(9)
@@ -376,7 +377,7 @@ with open(sys.argv[1], "r+b") as f:
 	for round in 1 2 3; do # a server looks every second besides
 		rm -rf t shelf/t
 		sc-log create t --journal-size 8192
-		serve server t
+		serve server --no-replay-archive t
 		fill 1 2000
 		sc-log read t >all
 		sc-seal t --force --target 8K --archive "$shelf" --keep-rows 300

@@ -24,7 +24,7 @@ from_earliest() { timeout "$SC_WAIT_S" sc-sub "$url/t" --start earliest --catch-
 	segment 1 3 --archive "$archive"
 	segment 4 6 --archive "$archive" --keep-rows 3
 	[[ $(sc-log info t --json | jq .first) -eq 4 ]]
-	serve server t
+	serve server --no-replay-archive t
 	from_earliest --cursor c --count 2 >got
 	[[ $(<c) -eq 2 ]]
 	from_earliest --cursor c >>got

@@ -145,7 +145,7 @@ greeting() { # FIRST END; because of sc_last, no silence ends the scan
 	sc-seal -q t --force --archive "file://$PWD/archive"
 	add 1 3 3
 	sc-seal -q t --force --archive "file://$PWD/archive" --keep-rows 3
-	serve server t --wire 5
+	serve server --no-replay-archive t --wire 5
 	[[ $(snapshot) == '4 6' ]]
 	[[ $(snapshot --catch-up) == '1 3 4 6' ]]
 	[[ $(snapshot --catch-up --from 1 --to 2) == '1 2' ]]

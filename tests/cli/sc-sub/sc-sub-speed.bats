@@ -60,7 +60,7 @@ greeting() { echo "{\"streamcast\":$1,\"stream\":\"t\",\"end_offset\":3,\"replay
 	sc-seal -q t --force --archive "file://$PWD/archive"
 	add 3
 	sc-seal -q t --force --archive "file://$PWD/archive" --keep-rows 1
-	serve server t
+	serve server --no-replay-archive t
 	timed 200 sub "$url/t" --from 1 --to 2 --catch-up --speed 10x
 	timed 300 sub "$url/t" --from 1 --until-end --catch-up --speed 10x
 	same <(sc-catchup t) got

@@ -85,7 +85,7 @@ warns() {
 
 @test "the start or the window may be in the archive" {
 	three_segments --archive A --keep-rows 1
-	serve server t
+	serve server --no-replay-archive t
 	unique=(--unique .k --unique-within 20s)
 	for from in earliest 13 36 41 45; do also=--catch-up agrees --from "$from"; done
 	also=--catch-up agrees --last 30
@@ -113,7 +113,7 @@ warns() {
 
 @test "a damaged or missing archive in the window only warns" {
 	three_segments --archive A --keep-rows 1
-	serve server t
+	serve server --no-replay-archive t
 	flip "$(segment A/t 21)"
 	warns 41 '' --catch-up
 	rm -r A/t
