@@ -50,6 +50,7 @@ from sql_pipe import bench_sql_pipe
 from standby import bench_standby
 from streams import bench_streams
 from subscribers import bench_idle, bench_reconnect, bench_sub
+from s3_crowd import bench_s3_crowd
 from s3_query import bench_s3_query
 from s3_replay import bench_s3_replay
 from tables import bench_fields, bench_infer, bench_rewrite, bench_table
@@ -576,6 +577,7 @@ BENCHES = {"fanout": bench_fanout, "lagging": bench_lagging, "bulk": bench_bulk,
            "s3_query": lambda b: bench_s3_query(b, record),
            "sql_pipe": lambda b: bench_sql_pipe(b, record),
            "s3_replay": lambda b: bench_s3_replay(b, record, missing),
+           "s3_crowd": lambda b: bench_s3_crowd(b, record),
            "archive_age": lambda b: bench_archive_age(b, record),
            "durable": lambda b: bench_durable(b, record, missing),
            "durable_ext4": lambda b: bench_durable_ext4(b, record, missing),
@@ -601,7 +603,8 @@ BENCHES = {"fanout": bench_fanout, "lagging": bench_lagging, "bulk": bench_bulk,
            **pipeline_benches(record, missing)}
 # These take about 41 minutes on two 2 GHz cores.
 DEFAULT_GROUPS = ("capture", "split", "standby", "append", "bulk", "cursor", "durable", "transfer", "options", "raw",
-                  "search", "everyday", "s3_replay", "fill", "outages", "channels", "questions", "streams", "feed_latency", "reconnect")
+                  "search", "everyday", "s3_replay", "s3_crowd", "fill", "outages", "channels", "questions", "streams", "feed_latency",
+                  "reconnect")
 
 
 def main():
