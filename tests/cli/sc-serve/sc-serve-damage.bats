@@ -117,7 +117,7 @@ loses() { # FIRST LAST OPTION...
 
 @test "damaged rows are lost if they were never archived" {
 	seq 3001 4000 | sc-log append -q t
-	sc-seal t --force
+	sc-seal t --force --archive none
 	flip "$(segment t 3001)"
 	serve server t
 	loses 3001 4000 --from 1

@@ -90,7 +90,7 @@ TEST(only_when_asked_for_and_only_for_what_is_too_old)
 	CHECK_INT(refused(s, too_old), SC_VERDICT_FAIL);
 	CHECK(strstr(err.next, "--catch-up") && strstr(err.fields, "\"why\":\"too_old\""));
 	CHECK_INT(refused(s, evicted), SC_VERDICT_FAIL);
-	CHECK(strstr(err.next, "--catch-up") && strstr(err.next, "--from earliest"));
+	CHECK(strstr(err.next, "--catch-up") && strstr(err.next, "--from 50"));
 	sc_session_free(s);
 	s = open_session((struct sc_session_options){
 		.target = "/t", .has_offset = true, .offset = 3, .rounds = 3 });
