@@ -225,7 +225,7 @@ spares_backup() {
 	sc-log backup t same/t
 	add 6 10 --keep-archive 1B
 	seq 11 15 | sc-log append -q t
-	sc-seal t --force
+	sc-seal t --force --archive none
 	sc-seal t --compact --archive A
 	run -0 sc-log restore a/t --backup bk/t --archive A
 	[[ $(first a/t) == 1 && $output == *'offsets 1 to 3 are only in the backup'* ]]
@@ -279,7 +279,7 @@ spares_backup() {
 	mkdir other
 	cp -a t other/t
 	printf '%s\n' 40 50 6 7 8 9 | sc-log append -q other/t
-	sc-seal other/t --force
+	sc-seal other/t --force --archive none
 	seq 4 9 | sc-log append -q t
 	sc-log trim t --before 6 --drop-unarchived
 	cp "$(segment other/t 4)" A/t/sealed

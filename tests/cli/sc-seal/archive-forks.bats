@@ -15,7 +15,7 @@ teardown() { sc_teardown; }
 	cp -a t other/
 	add 4 6
 	for log in same/t other/t; do
-		sc-seal "$log" --force
+		sc-seal "$log" --force --archive none
 		rm "$(segment "$log" 1)"
 	done
 	seq 14 17 | sc-log append -q other/t
@@ -71,7 +71,7 @@ teardown() { sc_teardown; }
 	mkdir other B
 	cp -a t other/
 	add 7 9
-	sc-seal other/t --force
+	sc-seal other/t --force --archive none
 	rm "$(segment other/t 4)"
 	seq 17 19 | sc-log append -q other/t
 	run -65 sc-seal other/t --archive B --move-archive

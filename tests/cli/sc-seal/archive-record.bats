@@ -18,7 +18,7 @@ create_replicated() {
 @test "a trim accepts the archived copy of a segment whose repair changed its size" {
 	three
 	rm "$(segment t 1001)"
-	sc-seal t --level 1
+	sc-seal t --archive none --level 1
 	[[ $(stat -c %s "$(segment t 1001)") != "$(stat -c %s "$(segment A/t 1001)")" ]]
 	cp "$(segment A/t 1001)" intact
 	flip "$(segment A/t 1001)"

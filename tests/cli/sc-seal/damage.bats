@@ -29,7 +29,7 @@ keeps_good_copy() {
 
 @test "retention verifies the objects of a compacted segment, and replaces a damaged one" {
 	three
-	sc-seal t --compact
+	sc-seal t --archive none --compact
 	add 3001 4000
 	flip "$(segment A/t 1001)"
 	run -0 sc-seal t --keep-rows 1
@@ -46,7 +46,7 @@ keeps_good_copy() {
 @test "retention on a custom S3 endpoint downloads the objects of a compacted segment" {
 	use_s3
 	three
-	sc-seal t --compact
+	sc-seal t --archive none --compact
 	add 3001 4000
 	: >s3.log
 	sc-seal t --keep-rows 1
@@ -199,7 +199,7 @@ keeps_good_copy() {
 @test "a segment that is damaged before its upload blocks neither later uploads nor shipping" {
 	add 1 1000
 	seq 1001 2000 | sc-log append -q t
-	sc-seal t --force
+	sc-seal t --force --archive none
 	flip "$(segment t 1001)"
 	seq 2001 3000 | sc-log append -q t
 	run -65 sc-seal t --archive A --ship
@@ -396,7 +396,7 @@ keeps_good_copy() {
 	add 1 1000
 	for first in 1001 2001; do
 		seq "$first" $((first + 999)) | sc-log append -q t
-		sc-seal t --force
+		sc-seal t --force --archive none
 	done
 	cp t/archive.json intact
 	for change in 's/"stream_id":"./"stream_id":"x/' 's/1001]/7001]/' 's/"stream_id":"./"stream_id":"x/; s/"checksum"/"other"/'; do

@@ -195,7 +195,7 @@ outdate() { # COMMAND that copies t to old/t
 	cat /dev/zero >A/ballast || :
 	for row in 3 4 5; do
 		echo $row | sc-log append -q t
-		sc-seal t --force
+		sc-seal t --force --archive none
 	done
 	sc-seal t --archive A --keep-archive 1K
 	equal "$(sc-catchup A/t --payload)" 5

@@ -133,7 +133,7 @@ take_over_until_sync() { # N DIRECTORY: it is killed before its Nth sync there
 	add 7 9
 	for first in 14 24; do
 		seq "$first" $((first + 9)) | sc-log append -q old/t
-		sc-seal old/t --force
+		sc-seal old/t --force --archive none
 	done
 	rm "$(segment old/t 4)"
 	cp -a old saved
@@ -286,7 +286,7 @@ put_back_store() { # [SECONDS]: by which the clock was ahead then
 	replication_setup
 	add 1 3
 	seq 4 6 | sc-log append -q t
-	sc-seal t --force
+	sc-seal t --force --archive none
 	seq 7 9 | sc-log append -q t
 	flip "$(segment t 4)" 20
 	run -65 --separate-stderr sc-log attach t --store "$store" --json

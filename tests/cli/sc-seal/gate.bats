@@ -21,7 +21,7 @@ has_only() { sc-catchup "$1" --payload | cmp - <(seq "$2" "$3"); } # PLACE FIRST
 @test "--drop-unarchived repairs the archive that it can reach" {
 	three
 	flip "$(segment A/t 1001)"
-	run -0 --separate-stderr sc-seal t --keep-rows 1 --drop-unarchived --json
+	run -0 --separate-stderr sc-seal t --archive none --keep-rows 1 --drop-unarchived --json
 	dropped '[]'
 	jq -e '[.repaired[].first] == [1001] and (.removed | length) == 2' <<<"$output"
 	add 3001 4000
@@ -365,7 +365,7 @@ reports_later_damage() {
 	s3_rules '{}'
 	export SC_TEST_AMAZON=1
 	three
-	sc-seal t --compact
+	sc-seal t --archive none --compact
 	add 3001 4000
 	add 4001 5000
 	: >s3.log

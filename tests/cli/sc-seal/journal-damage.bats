@@ -305,7 +305,7 @@ damage_unshipped() {
 @test "a segment is repaired from the files that it was made of" {
 	commit 1001
 	cp "$journal" intact
-	sc-seal t --force
+	sc-seal t --force --archive none
 	cp intact "$journal"
 	flip "$(segment t 1001)"
 	sc-seal t --scrub 0
@@ -314,10 +314,10 @@ damage_unshipped() {
 	rm -r t
 	for first in 1 1001; do
 		seq "$first" $((first + 999)) | sc-log append -q --create t
-		sc-seal t --force
+		sc-seal t --force --archive none
 	done
 	cp -a t/sealed inputs
-	sc-seal t --compact
+	sc-seal t --archive none --compact
 	flip "$(segment t 1)"
 	cp inputs/* t/sealed
 	sc-seal t --scrub 0

@@ -148,7 +148,7 @@ lose_middle() {
 	rm "$(segment t 1001)" "$(segment A/t 1001)"
 	sc-seal t --scrub 0 --accept-loss
 	seq 3001 4000 | sc-log append -q t
-	sc-seal t --force
+	sc-seal t --force --archive none
 	seq 4001 4010 | sc-log append -q t
 	rm "$(segment t 2001)" "$(segment t 3001)" t/index.mdb
 	run -65 --separate-stderr sc-seal t -A A --scrub 0 --json
@@ -181,7 +181,7 @@ lose_middle() {
 @test "dropped rows are listed, and stop --verify until their loss is accepted" {
 	add 1 1000
 	seq 1001 2000 | sc-log append -q t
-	sc-seal t --force
+	sc-seal t --force --archive none
 	sc-log trim t --before 2001 --drop-unarchived
 	lists '1001-2000 dropped'
 	add 2001 3000
@@ -275,7 +275,7 @@ lose_middle() {
 @test "the check reports a hole in which the archive ends" {
 	add 1 1000
 	seq 1001 2000 | sc-log append -q t
-	sc-seal t --force
+	sc-seal t --force --archive none
 	rm t/sealed/* t/index.mdb
 	fails_check damage
 }
