@@ -137,7 +137,7 @@ continues() {
 @test "the segment of a killed seal stands in for its damaged journal" {
 	commit 1001 2001
 	cp -a t twin
-	sc-seal twin --force
+	sc-seal twin --force --archive none
 	for harm in "flip $journal $(byte_of 2500)" "rm $journal"; do
 		cp "$(segment twin 1001)" t/sealed
 		$harm
@@ -213,7 +213,7 @@ spares_intact_rows() {
 
 @test "a segment can be put back after the anchor that followed it was lost too" {
 	commit 1001
-	sc-seal t --force
+	sc-seal t --force --archive none
 	commit 2001
 	mv "$(segment t 1001)" .
 	flip t/journal/*2001.journal 100
