@@ -27,7 +27,7 @@ teardown() { sc_teardown; }
 batch() {
 	local archive=(--archive archive)
 
-	((${#firsts[@]} < archived)) || archive=()
+	((${#firsts[@]} < archived)) || archive=(--archive none)
 	seq "$1" $(($1 + 2)) | sed 's/.*/[&,&]/' | tee -a all | sc-log append -q --mirror t 2>/dev/null
 	sc-seal -q t "${archive[@]}" --age none "${2:---force}"
 	firsts+=("$1")
