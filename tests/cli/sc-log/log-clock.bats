@@ -54,7 +54,7 @@ reads_true_times() { # LAST COMMAND...
 	run -2 sc-log check t --json
 	[[ $(jq -c .failed <<<"$output") == '["clock"]' ]]
 	run -0 --separate-stderr sc-seal t
-	[[ $stderr == *'is in the future'*'run: sc-log migrate t --fix-times' ]]
+	[[ $stderr == *'is in the future'*"run: sc-log migrate $PWD/t --fix-times" ]]
 	[[ $(sc-log migrate t --fix-times --dry-run) == *'would be set'* ]]
 	run -2 sc-log check t
 	[[ $output =~ run:\ (sc-log[^\;]*) ]]
@@ -72,7 +72,7 @@ reads_true_times() { # LAST COMMAND...
 @test "append warns once while the log is ahead" {
 	spoil
 	run -0 --separate-stderr sc-log append --batch-rows 1 t < <(rows 21 23)
-	[[ ${#stderr_lines[@]} == 1 && $stderr == *'is in the future'*'sc-log migrate t --fix-times' ]]
+	[[ ${#stderr_lines[@]} == 1 && $stderr == *'is in the future'*"sc-log migrate $PWD/t --fix-times" ]]
 }
 
 @test "corrected times survive rebuilds, sealing, compaction and a second correction" {

@@ -30,7 +30,7 @@ teardown() { sc_teardown; }
 @test "a log that needs no archive passes again after the advised removal" {
 	run ! sc-seal t --archive missing
 	run -2 sc-log check t
-	[[ $output == *'remove t/archive.state'* ]]
+	[[ $output == *"remove $PWD/t/archive.state"* ]]
 	rm t/archive.state
 	sc-log check t
 }
@@ -64,7 +64,7 @@ teardown() { sc_teardown; }
 	run -0 sc-log info ar
 	[[ $output == 'ar/t: archive, last '* ]]
 	run -3 sc-log check ar/t
-	[[ $output == *'print it with: sc-catchup ar/t' ]]
+	[[ $output == *"print it with: sc-catchup $PWD/ar/t" ]]
 	ln -s disk/t link
 	run -3 sc-log check link
 	[[ $output == *'mount its disk, or remove the link' ]]

@@ -71,7 +71,7 @@ age='[0-9hms]+'
 	rm "$log"/sealed/*.zst
 	width=40 show 2 check "$log"
 	shows 'backup \?'
-	[[ $(commands | wc -l) == 2 && $(grep -v '^ \{15\}' screen | wc -L) -le 40 ]]
+	[[ $(commands | wc -l) == 2 && $(grep -v '^ \{15\}' screen | grep -vF "$PWD" | wc -L) -le 40 ]]
 	commands | sh -e
 	show 0 check -q "$log"
 	[[ -z $output ]]
