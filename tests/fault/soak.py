@@ -273,7 +273,7 @@ class Soak:
         self.kinds = (f"file://{folder}/archive", shelf)
         self.streams = [Stream(self, "kept", self.kinds[0], False), Stream(self, "moved", self.kinds[1], True)]
         moved = self.streams[1]
-        self.server = Server(self, "server", self.streams)
+        self.server = Server(self, "server", self.streams, "--no-replay-archive")
         self.historian = Server(self, "historian", [moved], "--replay-archive")
         self.servers = [self.server, self.historian]
         moved.add_history()

@@ -173,7 +173,7 @@ every_reader_misses() {
 	serve server t --replay-archive
 	run -79 --separate-stderr sc-sub "$url/t" --offset earliest --until-end --retry 0 --json
 	reports "$1" "$last"
-	serve server t
+	serve server --no-replay-archive t
 	run -79 --separate-stderr sc-sub "$url/t" --offset 1 --catch-up --until-end --json
 	reports "$1" "$last"
 	[[ ${#lines[@]} -eq $(($1 - 1)) ]]
@@ -202,7 +202,7 @@ every_reader_misses() {
 	[[ $(sc-catchup t | wc -l) -eq 300 ]]
 	serve server t --replay-archive
 	[[ $(sc-sub "$url/t" --offset 1 --until-end --retry 0 | wc -l) -eq 300 ]]
-	serve server t
+	serve server --no-replay-archive t
 	[[ $(sc-sub "$url/t" --offset 1 --until-end --catch-up | wc -l) -eq 300 ]]
 	sc-seal t -A "$archive" --dry-run
 }

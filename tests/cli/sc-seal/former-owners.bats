@@ -277,7 +277,7 @@ put_back_store() { # [SECONDS]: by which the clock was ahead then
 		sc-seal other/t -A A --ship
 	done
 	sc-log trim t --before 4 --drop-unarchived
-	serve trimmed t
+	serve trimmed --no-replay-archive t
 	sc-sub "$url/t" --from 1 --until-end --catch-up --archive A --payload >got
 	seq 9 | cmp - got
 }

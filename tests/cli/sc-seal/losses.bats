@@ -20,7 +20,7 @@ verifies() { # PLACE ROWS: apart from accepted losses
 
 warns_of_hole() { # LOG
 	run -1 sc-log check "$1"
-	[[ $output == *"offsets 1001 to 2000, and no record says why; put them back, or run: sc-seal $1 --accept-loss"* ]]
+	[[ $output == *"offsets 1001 to 2000, and no record says why; put them back, or run: sc-seal $PWD/$1 --accept-loss"* ]]
 }
 
 lose_middle() {
@@ -50,7 +50,7 @@ lose_middle() {
 	lists '1001-2000 found'
 	run -65 sc-catchup t --verify
 	run -2 sc-log check t
-	[[ $output == *'run: sc-seal t --accept-loss'* ]]
+	[[ $output == *"run: sc-seal $PWD/t --accept-loss"* ]]
 	sc-seal t --accept-loss
 	run -0 sc-log check t
 	[[ $output == *'all rows are archived, except the losses that sc-log info lists |'* ]]
@@ -382,7 +382,7 @@ lose_middle() {
 	rm A/t/list.json
 	run -2 sc-log check copy
 	fails_check damage
-	[[ $output == *list.json*'sc-seal t --scrub 0'* ]]
+	[[ $output == *list.json*"sc-seal $PWD/t --scrub 0"* ]]
 	sc-seal t --scrub 0
 	whole 3000
 	sc-log check copy

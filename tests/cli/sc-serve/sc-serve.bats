@@ -51,7 +51,7 @@ get() {
 }
 
 @test "streams that cannot be: named, 64 and 66" {
-	usage 66 "cannot open log 'nolog': No such file or directory; create it with: sc-log create nolog" nolog
+	usage 66 "cannot open log 'nolog': No such file or directory; check the working directory, or create it with: sc-log create nolog" nolog
 	usage 64 "cannot serve standard input: it has no name; name the stream: NAME=-" -
 	usage 64 "cannot serve standard input twice: stream 'a' already reads it; specify '-' once" a=- b=-
 	usage 64 "cannot serve stream 'rows': another stream has that name; rename one of them with NAME=LOG" rows ./rows
