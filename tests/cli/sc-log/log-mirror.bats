@@ -93,28 +93,27 @@ teardown() { sc_teardown; }
 	same <(seq -f '[%g,1600000000500000,{"a": "b: c"}]' 4) <(sc-log read LOG --times)
 }
 
-@test "an import that stops quotes the line, and its advice stores each row once" {
+@test "an import that stops quotes the line, and a second run stores each row once" {
 	for bad in '[null,"1704099603",pong]' '[null,"noon",3]' "[null,\"1704099603\",{\"cut\":\"$(printf 'é%.0s' {1..200})]"; do
-		rm -rf first second bad
+		rm -rf t bad
 		printf '%s\n' '[null,"1704099601",1]' '[null,"1704099602",2]' "$bad" '[null,"1704099604",4]' >in
-		run -65 sc-log append -q --create --mirror first <in
-		[[ $output == *"'${bad:0:26}"*'the earlier rows are stored, so begin again with a new log'* ]]
-		prints <(seq 2) sc-log read --payload first
-		run -1 sc-log append -q --create --mirror --skip-bad bad second <in
-		[[ $output != *'new log'* ]]
-		prints <(printf '%s\n' 1 2 4) sc-log read --payload second
+		run -65 sc-log append -q --create --mirror t <in
+		[[ $output == *"'${bad:0:26}"* && $output != *@(new log|tail -n)* ]]
+		prints <(seq 2) sc-log read --payload t
+		run -1 sc-log append -q --mirror --skip-bad bad t <in
+		prints <(printf '%s\n' 1 2 4) sc-log read --payload t
 	done
 	run -65 sc-log append --create --mirror third <bad
-	[[ $output == *"é...'"* && $output != *'new log'* ]]
+	[[ $output == *"é...'"* ]]
 }
 
-@test "an import that stops at a long line or a schema also advises a new log" {
+@test "an import that stops at a long line or a schema continues in the same log" {
 	echo '{"type":"object","properties":{"a":{"type":"integer"}}}' >schema
 	printf '[null,"%s",{"a":%s}]\n' 1704099601 1 1704099602 "\"$(printf %03000d 0)\"" >import
 	for option in --schema=schema --max-message=2K; do
-		run -65 sc-log append -q --create --mirror "$option" "first$option" <import
-		[[ $output == *'"a":"000'*'begin again with a new log'* ]]
-		run -1 sc-log append -q --create --mirror "$option" --skip-bad bad "second$option" <import
-		prints <(echo '[1,{"a":1}]') sc-log read "second$option"
+		run -65 sc-log append -q --create --mirror "$option" "t$option" <import
+		[[ $output == *'"a":"000'*--skip-bad* ]]
+		run -1 sc-log append -q --mirror --skip-bad bad "t$option" <import
+		prints <(echo '[1,{"a":1}]') sc-log read "t$option"
 	done
 }

@@ -82,16 +82,6 @@ is_empty() { [[ $(sc-log info --json "$1" | jq .rows) == 0 ]]; }
 	import .t t </dev/null
 }
 
-@test "a repeated old time stops the import at its line, and the advice stores the rest in order" {
-	printf '{"type":"%s","time":%s}\n' match 1700000200 ticker 1700000093 match 1700000201 >old
-	run -65 import .time t <old
-	[[ $output == *'line 2: '*'over a minute before'*'(tail -n +2)'* && $output != *sort* ]]
-	[[ $(seconds t) == 200 ]]
-	tail -n +2 old | import "$(grep -o "select(.*time'" <<<"$output" | tr -d "'")" t
-	prints old sc-log read t --payload
-	[[ $(seconds t) == '200 201 201' ]]
-}
-
 @test "files that come newest first are refused, in one run or in two" {
 	messages 1000 1001 >new
 	messages - 1 2 >old
@@ -103,34 +93,7 @@ is_empty() { [[ $(sc-log info --json "$1" | jq .rows) == 0 ]]; }
 	[[ $(seconds ordered) == '1 1 2 1000 1001' ]]
 }
 
-@test "a second import of a short file is refused, and the advice stores only its new lines" {
-	messages - 1 1 3 2 5 >old
-	messages 6 >new
-	messages 1 | import .t t
-	import .t t <old
-	run -65 import .t t <old
-	[[ $output == *'already has, from offset 2'*'only the lines that are new'* && $output != *'tail -n'* ]]
-	sc-seal -q --force t
-	cat old new >grown
-	run -65 import .t --skip-bad bad t <grown
-	[[ ! -s bad ]]
-	import .t t <new
-	[[ $(seconds t) == '1 1 1 1 3 3 5 6' ]]
-}
-
-@test "so it is with a schema, with --mirror, and if the rows need several commits" {
-	seq 300000 | awk '{ printf "{ \"t\": %.4f }\n", 1700000000 + $1 / 10000 }' >old
-	import .t --evolve typed <old
-	run -65 import .t --evolve typed <old
-	[[ $output == *'already has, from offset 1'* ]]
-	sed -E 's/.*: (.*) .*/[null,"\1",&]/' old >timed
-	sc-log append -q --create --mirror mirror <timed
-	run -65 sc-log append -q --mirror mirror <timed
-	[[ $output == *'already has, from offset 1'* ]]
-	[[ $(sc-log info --json typed | jq .rows) == 300000 && $(sc-log info --json mirror | jq .rows) == 300000 ]]
-}
-
-@test "files that meet between equal lines are imported, and so are the rows that a cursor repeats" {
+@test "files that meet between equal lines are imported, and the rows that a cursor repeats are skipped" {
 	for times in '1 2 2' '2 2 3' '2 4'; do
 		# shellcheck disable=SC2086 # a list
 		messages $times >file
@@ -143,7 +106,7 @@ is_empty() { [[ $(sc-log info --json "$1" | jq .rows) == 0 ]]; }
 		sc-log read raw -c $cursor --payload | jq -c . | import .t piped
 		sc-log read raw -c $cursor.exec --exec-rows 9 --exec 'sc-log append -q --create --time-from .t run'
 	done
-	[[ $(seconds piped) == '1 2 2 2' && $(seconds run) == '1 2 2 2' ]]
+	[[ $(seconds piped) == '1 2' && $(seconds run) == '1 2' ]]
 }
 
 @test "a time that cannot be read names its line, and the rows before it stay" {
@@ -151,7 +114,7 @@ is_empty() { [[ $(sc-log info --json "$1" | jq .rows) == 0 ]]; }
 		rm -rf t skipped bad
 		{ messages - 1 && echo "{\"t\":$time}" && messages 2; } >old
 		run -65 import .t t <old
-		[[ $output == *"line 3: "*"$time"*'(tail -n +3); '@(write|check)* && $(seconds t) == '1 1' ]]
+		[[ $output == *"line 3: "*"$time"*'; '@(write|check)* && $output != *'tail -n'* && $(seconds t) == '1 1' ]]
 		run -1 import .t --skip-bad bad skipped <old
 		[[ $(seconds skipped) == '1 1 2' && $(<bad) == "{\"t\":$time}" ]]
 	done
