@@ -39,19 +39,19 @@ has_rows() { [[ $(sc-log info --json "$1" | jq .rows) -ge $2 ]]; }
 	echo '{"price":3}' >&"$feed"
 	wait_for has_rows data/live 1
 	began=$(sc-log read data/live --times | cut -d, -f2)
-	printf '{"price":%s,"t":%s}\n' 1 1700000000 2 $((began - 1)) 3 "$began" | sc-log append -q --create --time-from .t data/old
-	guide print recipes.md 'Join history to a live log' | sed -n '/^began=/,/--source live/p' >join.sh
+	printf '[null,%s,{"price":%s}]\n' 1700000000 1 $((began - 40000)) 2 $((began - 20000)) 3 | sc-log append -q --create --mirror data/old
+	guide print recipes.md 'Join history to a live log' | grep join-history >join.sh
 	sh -e join.sh
 
 	echo '{"price":4}' >&"$feed"
 	wait_for has_rows data/live 2
 	stop capture
-	tail -n 2 join.sh | sh -e
+	sh -e join.sh
 	record data/all
 	echo '{"price":5}' >&"$feed"
 	wait_for has_rows data/all 5
 	prints <(seq 5) sc-log read -q data/all --payload --filter .price
-	prints <(sc-log read -q data/live --times | cut -d, -f2-) eval 'sc-log read -q data/all --from 3 --to 4 --times | cut -d, -f2-'
+	prints <(sc-log read -q data/live --from 2 --times | cut -d, -f2-) eval 'sc-log read -q data/all --from 4 --to 4 --times | cut -d, -f2-'
 	# The change of logs is an outage.
 	[[ $(sc-log read data/all --from 4 --outages | cut -c 1 | paste -s -d '') == '['+('{')'[' ]]
 	sc-log check -q data/all
