@@ -19,6 +19,7 @@ searches=(
 	'8 SC_THREAD_SEEDS=RANGE tests/run.sh --case random cli/sc-catchup/parallel-filter'
 	'8 SC_FILTER_SEEDS=RANGE tests/run.sh --case random cli/readers/where-agree'
 	'20 tests/drift/run RANGE'
+	'25 tests/imports/run RANGE'
 	'2 tests/rotation/run RANGE'
 	'8 SC_CAPTURE_SEEDS=RANGE tests/run.sh --skip fault/powercut fault/capture_test'
 	'2 SC_CHAIN_SEEDS=RANGE tests/run.sh fault/outage_chain'

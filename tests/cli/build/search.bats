@@ -9,7 +9,7 @@ setup() {
 	sc_setup
 	export GIT_CONFIG_GLOBAL=/dev/null GIT_CONFIG_SYSTEM=/dev/null SC_TEST_JOBS=2
 	install -D "$SC_TESTS/search.sh" tests/search.sh
-	for generator in run.sh model/run drift/run rotation/run queries/differ; do
+	for generator in run.sh model/run drift/run imports/run rotation/run queries/differ; do
 		printf '#!/bin/sh\n' | install -D /dev/stdin "tests/$generator"
 	done
 }
@@ -20,7 +20,7 @@ commit() { git -c user.name=t -c user.email=t@example.org commit -q --allow-empt
 	git init -q
 	commit one
 	tests/search.sh 0 | sort >first
-	[[ $(grep -c '^ok ' first) == 11 ]]
+	[[ $(grep -c '^ok ' first) == 12 ]]
 	tests/search.sh 0 | sort | cmp - first
 	commit two
 	tests/search.sh 0 | sort >second
@@ -31,12 +31,12 @@ commit() { git -c user.name=t -c user.email=t@example.org commit -q --allow-empt
 	local generator
 
 	# Each fails in its third batch, long before its share of the hour ends.
-	for generator in run.sh model/run drift/run rotation/run queries/differ; do
+	for generator in run.sh model/run drift/run imports/run rotation/run queries/differ; do
 		echo 'calls=$(echo "calls $0 $*" | tr -d 0-9/); echo >>"$calls"
 			[ "$(wc -l <"$calls")" -lt 3 ] || { echo "found by $*"; exit 1; }' >>"tests/$generator"
 	done
 	run -1 tests/search.sh 60 100
-	[[ $(grep -c '^FAIL ' <<<"$output") == 11 && $(cat calls* | wc -l) == 33 ]]
+	[[ $(grep -c '^FAIL ' <<<"$output") == 12 && $(cat calls* | wc -l) == 36 ]]
 	[[ $output == *$'FAIL tests/model/run 110-114\n     | found by 110-114'* ]]
 	[[ $output == *'FAIL SC_CHAIN_SEEDS=104-105 tests/run.sh fault/outage_chain'* ]]
 }
@@ -44,7 +44,7 @@ commit() { git -c user.name=t -c user.email=t@example.org commit -q --allow-empt
 @test "one failed test fails the search, and the others still run" {
 	echo 'exit 255' >>tests/model/run
 	run -1 tests/search.sh 0 1
-	[[ $(grep -c '^ok ' <<<"$output") == 10 && $output == *'FAIL tests/model/run 1-5'* ]]
+	[[ $(grep -c '^ok ' <<<"$output") == 11 && $output == *'FAIL tests/model/run 1-5'* ]]
 }
 
 @test "a budget that is not a whole number is refused" {
