@@ -1,6 +1,7 @@
 """import_recordings.py [DIRECTORY]: imports recordings with --time-from, and compares sc's readers with this script's own times.
 
-DIRECTORY has the real recordings; without it, two are generated. The logs are created in the current directory.
+Each import is also killed, and run again. DIRECTORY has the real recordings; without it, two are generated.
+The logs are created in the current directory.
 """
 
 import heapq
@@ -94,6 +95,65 @@ def local(us):
     return f"{(EPOCH + us * MICROSECOND).astimezone():%Y-%m-%d %H:%M:%S.%f}"
 
 
+def as_text(messages):
+    return b"".join(message + b"\n" for message in messages)
+
+
+def stored_times(log):
+    return [int(row.split(b",")[1]) for row in sc("sc-log", "read", log, "--times")]
+
+
+def import_after_kill(log, messages, times, *options):
+    """The first run is killed somewhere in the second half. The second completes it, and the third finds sealed rows."""
+    command = ["sc-log", "append", "-q", *options, log]
+    half = max(times.index(times[len(times) // 2]) + 1, 2)  # its last row has a current time, so none waits
+    sc("sc-log", "create", log)
+    with subprocess.Popen(command, stdin=subprocess.PIPE, stderr=subprocess.DEVNULL) as first:
+        first.stdin.write(as_text(messages[:half]))
+        first.stdin.flush()
+        sc("sc-log", "read", log, "--follow", "--count", str(half), timeout=60)
+        first.stdin.write(as_text(messages[half:]))
+        first.stdin.flush()
+        first.kill()
+    subprocess.run(command, input=as_text(messages), check=True)
+    sc("sc-seal", "-q", "--force", log)
+    assert not sc(*command, input=as_text(messages))
+    assert stored_times(log) == times
+
+
+def check_second_runs(log, program, messages, times):
+    import_after_kill(f"{log}-killed", messages, times, "--time-from", program)
+    assert sc("sc-log", "read", f"{log}-killed", "--payload") == messages
+    first = times.index(min(us for us in times if us > times[0]))  # with --evolve, the first row needs a time
+    import_after_kill(f"{log}-typed", messages[first:], times[first:], "--time-from", program, "--evolve")
+
+
+def check_ten_years(messages, times):
+    """The recording's times are stretched over ten years, so that its commits end at many periods."""
+    factor = 3650 * 86400 * 10**6 // (times[-1] - times[0])
+    times = [times[-1] - (times[-1] - us) * factor for us in times]
+    rows = [b'{"at":%d,"m":%s}' % pair for pair in zip(times, messages, strict=True)]
+    import_after_kill("ten-years", rows, times, "--time-from", ".at")
+    assert sc("sc-log", "read", "ten-years", "--payload") == rows
+
+
+def check_old_tickers(messages):
+    """Coinbase's tickers repeat the time of their last trade."""
+    command = ["sc-log", "append", "-q", "--create", "--time-from", ".time", "tickers"]
+    refused = subprocess.run(command, input=as_text(messages), capture_output=True, check=False)
+    assert refused.returncode == 65 and b"--in-order" in refused.stderr, refused
+    for _ in range(2):
+        subprocess.run([*command, "--in-order"], input=as_text(messages), check=True)
+    assert sc("sc-log", "read", "tickers", "--payload") == messages
+    assert stored_times("tickers") == expected_times(messages, lambda m: iso(m["time"]))
+
+
+def check_greeting_time(messages):
+    """Only BitMEX's greeting has this field. The refusal must leave the log fit for the right one."""
+    command = ["sc-log", "append", "-q", "--create", "--time-from", ".timestamp", "BITMEX"]
+    assert subprocess.run(command, input=as_text(messages), check=False).returncode == 65
+
+
 def check_period(log, messages, times):
     since, until = times[len(times) // 3], times[len(times) * 2 // 3] + 1
     period = ["--since", local(since), "--until", local(until)]
@@ -135,13 +195,19 @@ def main():
             messages = read_messages(path)
             times = expected_times(messages, time_of)
             print(log, len(messages), "messages", flush=True)
-            sc("sc-log", "append", "-q", "--create", "--time-from", program, log, input=b"\n".join(messages) + b"\n")
+            if log == "BITMEX":
+                check_greeting_time(messages)
+            for _ in range(2):
+                sc("sc-log", "append", "-q", "--create", "--time-from", program, log, input=as_text(messages))
             rows = [b"[%d,%d,%s]" % (n + 1, times[n], messages[n]) for n in range(len(times))]
             assert sc("sc-log", "read", log, "--times") == rows
+            check_second_runs(log, program, messages, times)
             check_period(log, messages, times)
             check_speed(log, messages, times)
             imported[log] = messages, times
     assert len(imported) == (len(FEEDS) if is_real else 2)
+    check_ten_years(*imported["COINBASE"])
+    check_old_tickers(imported["COINBASE"][0])
     check_merge(imported)
     for log, (messages, times) in imported.items():
         check_retention(log, messages, times)

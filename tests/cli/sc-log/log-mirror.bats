@@ -58,8 +58,8 @@ teardown() { sc_teardown; }
 	done
 	run -65 sc-log append --mirror t <<<'[null,1]'
 	run -65 sc-log append --mirror --source s t <in
-	run -65 sc-log append -q --mirror t <<<$'[null,1600000000,1]\n[20,2]'
-	[[ $output == *'line 2'*'separate run' && $(sc-log tail -n 1 t) == '[10,1]' ]]
+	run -65 sc-log append -q --mirror t <<<$'[null,1600000000,1]\n[null,1600000000,2]\n[20,3]'
+	[[ $output == *'line 3'*'separate run' && $(sc-log tail -n 1 t) == '[11,2]' ]]
 }
 
 @test "an import stops before a row that is over a minute out of order" {
