@@ -11,8 +11,10 @@ heartbeats() { seq "$1" | sed 's/.*/{"m":"hb"}/'; }
 	{ echo '{"timestamp":1704099600}' && rows 1 20000; } >all
 	run -65 import_by .timestamp t <all
 	[[ $output == *'last 20000 of 20001 rows have no time'*'a time that more messages have'* ]]
-	run -65 import_by .timestamp t < <(cat all)
-	run -65 import_by .timestamp t < <(head -n 1 all && yes '{}')
+	run -65 import_by .timestamp t < <(head -n 100 all)
+	{ head -n 1 all && heartbeats 70000; } >long
+	run -65 import_by .timestamp t <long
+	[[ $output == *'of 65536 rows'* ]]
 	is_empty t
 	import t <all
 	holds t all

@@ -137,11 +137,19 @@ def check_ten_years(messages, times):
     assert sc("sc-log", "read", "ten-years", "--payload") == rows
 
 
+def refusal(command, messages):
+    """From a file, because an import takes a pipe that pauses for a live feed."""
+    Path("input").write_bytes(as_text(messages))
+    with Path("input").open() as file:
+        done = subprocess.run(command, stdin=file, capture_output=True, check=False)
+    assert done.returncode == 65, done
+    return done.stderr
+
+
 def check_old_tickers(messages):
     """Coinbase's tickers repeat the time of their last trade."""
     command = ["sc-log", "append", "-q", "--create", "--time-from", ".time", "tickers"]
-    refused = subprocess.run(command, input=as_text(messages), capture_output=True, check=False)
-    assert refused.returncode == 65 and b"--in-order" in refused.stderr, refused
+    assert b"--in-order" in refusal(command, messages)
     for _ in range(2):
         subprocess.run([*command, "--in-order"], input=as_text(messages), check=True)
     assert sc("sc-log", "read", "tickers", "--payload") == messages
@@ -151,7 +159,7 @@ def check_old_tickers(messages):
 def check_greeting_time(messages):
     """Only BitMEX's greeting has this field. The refusal must leave the log fit for the right one."""
     command = ["sc-log", "append", "-q", "--create", "--time-from", ".timestamp", "BITMEX"]
-    assert subprocess.run(command, input=as_text(messages), check=False).returncode == 65
+    assert b"a time that more messages have" in refusal(command, messages)
 
 
 def check_period(log, messages, times):
