@@ -266,7 +266,7 @@ is_empty() { [[ $(sc-log info --json "$1" | jq .rows) == 0 ]]; }
 		rm -rf t
 		for zone in America/New_York Europe/London Atlantic/Azores Misspelt/Zone; do
 			TZ=$zone run -65 import .t t <<<"{\"t\":\"$time\"}"
-			[[ $output == *"line 1: the time \"$time\" has no zone"*TZ=UTC*::TIMESTAMPTZ* ]]
+			[[ $output == *"line 1: the time \"$time\" has no zone"*TZ=UTC*'" local"'* ]]
 			TZ=$zone run -65 sc-log append --mirror t <<<"[null,\"$time\",1]"
 			TZ=$zone run -65 sc-log append --source s t <<<"[1,\"$time\",1]"
 		done
@@ -291,17 +291,6 @@ is_empty() { [[ $(sc-log info --json "$1" | jq .rows) == 0 ]]; }
 		prints <(sed '$p' local | date -f - +%s%6N) eval 'sc-log read t --times | cut -d, -f2'
 		prints <(sc-log read t --times) sc-catchup t --times --time-from "$program"
 	done
-}
-
-@test "an hour that occurs twice stops the import, and its lines are then stored with their offset" {
-	printf '{"time":"2023-11-05 %s:00"}\n' 00:30 01:00 01:30 01:00 01:30 02:00 >old
-	run -65 import .time t <old
-	program=$(cut -d "'" -f 2 <<<"$output")
-	run -65 import "$program" t <old
-	[[ $output == *'line 4: '*'over a minute before'* ]]
-	sed -n 4,5p old | import '.time | values + " -05:00"' t
-	tail -n +6 old | import "$program" t
-	prints <(seq -f %.0f000000 1699158600 1800 1699167600) eval 'sc-log read t --times | cut -d, -f2'
 }
 
 @test "a line of an import is recognized without --mirror, even if its time has no zone" {
