@@ -4,12 +4,14 @@ interop/rotators.bats compares the models of logrotate, cronolog, rotatelogs, rs
 real programs. The others are written from their documents.
 """
 
+import gzip
 import os
 from collections.abc import Callable
 from pathlib import Path
 from typing import NamedTuple
 
 from verdicts import Verdict
+from world import EPOCH
 
 
 def logrotate(*options):
@@ -18,7 +20,7 @@ def logrotate(*options):
         if "delaycompress" in options and w.names and os.path.exists(w.names[-1]):
             yield from w.compress(w.names[-1], modified_ns=os.stat(w.names[-1]).st_mtime_ns)
         if "dateext" in options:
-            name = w.dated(base + "-%Y%m%d")
+            name = w.dated("app-%Y%m%d.log" if "extension" in options else base + "-%Y%m%d")
         else:
             yield from w.shift(base)
             w.names.append(name := base + ".1")
@@ -153,6 +155,29 @@ def transfer_directory(w):
     yield from transfer(w)
 
 
+def today(w, form):
+    """For the neighbors of app.log, a day lasts 20 seconds."""
+    return form.format(f"202701{1 + int(w.now - EPOCH) // 20:02}")
+
+
+def twin_log(w, lines):
+    """The program writes each line to a daily file too."""
+    w.append_to(today(w, "app-{}.log"), lines)
+
+
+def dated_directory(w, _):
+    for form in "app-{}", "app.log-{}":
+        os.makedirs(today(w, form), exist_ok=True)
+        w.create(today(w, form))
+
+
+def dump(w, _):
+    if not os.path.exists(name := today(w, "app-{}.gz")):
+        w.create(name)
+        Path(name).write_bytes(gzip.compress(b"0 a line of the dump\n"))
+        w.stamp(name)
+
+
 class Rotator(NamedTuple):
     rotate: Callable
     running: Verdict = Verdict.EXACT  # the worst while a capture runs all the time
@@ -162,16 +187,20 @@ class Rotator(NamedTuple):
     same_lines: int = 0
     greets: bool = True  # the first file begins with two lines of its own
     has_local_times: bool = False
+    neighbor: Callable | None = None  # at each write, it adds to what has a similar name
+    overtaken: Verdict = Verdict.OUTAGE  # the worst if retention deletes unread files, unless stops is worse
 
 
 RESTART, OUTAGE, SHORT_REPEAT, REPEAT = Verdict.RESTART, Verdict.OUTAGE, Verdict.SHORT_REPEAT, Verdict.REPEAT
 IN_TRANSIT = Verdict.REPEAT_AFTER_OUTAGE  # a run may begin while the file of the last row has a temporary name
+TWIN_IS_READ = REPEAT  # once the last row's file is deleted, the twin counts as rotated files
 LUMBERJACK = "app-%Y-%m-%dT%H-%M-%S.000.log"
 ROTATORS = {
     "logrotate create": Rotator(logrotate()),
     "logrotate compress": Rotator(logrotate("compress")),
     "logrotate delaycompress": Rotator(logrotate("delaycompress")),
     "logrotate dateext, delaycompress": Rotator(logrotate("dateext", "delaycompress")),
+    "logrotate dateext, extension": Rotator(logrotate("dateext", "extension", "delaycompress")),
     "logrotate copytruncate": Rotator(logrotate("copytruncate")),
     "logrotate copytruncate, compress": Rotator(logrotate("copytruncate", "compress")),
     "logrotate copytruncate, slow": Rotator(logrotate("copytruncate", "slow"), SHORT_REPEAT, SHORT_REPEAT),
@@ -191,12 +220,20 @@ ROTATORS = {
     "cronolog -S": Rotator(new_names("app.log.%Y%m%d", outdated_link), first=None),
     "cronolog -S -P": Rotator(new_names("app.log.%Y%m%d", symbolic_link), first=None),
     "cronolog -S -P, directories": Rotator(new_names("%Y/%m/%d/app.log", symbolic_link), stops=OUTAGE, first=None),
+    "cronolog -S, app-DATE.log": Rotator(new_names("app-%Y%m%d.log", outdated_link), first=None),
+    "cronolog -S -P, app-DATE.log": Rotator(new_names("app-%Y%m%d.log", symbolic_link), first=None),
     "rotatelogs": Rotator(new_names("app.log.%s"), first=None),
     "rotatelogs -L": Rotator(new_names("app.log.%s", hard_link), first=None),
     "rotatelogs -n": Rotator(circular, Verdict.REPEAT_AFTER_OUTAGE, REPEAT),
     "daily names": Rotator(new_names("app_%Y-%m-%d.log"), first=None),
     "rsync": Rotator(transfer, first="remote/app.log"),
     "rsync of a rotated directory": Rotator(transfer_directory, OUTAGE, IN_TRANSIT, first="remote/app.log"),
+    "twin log": Rotator(logrotate(), neighbor=twin_log, overtaken=TWIN_IS_READ),
+    "twin log, compress": Rotator(logrotate("compress"), neighbor=twin_log, overtaken=TWIN_IS_READ),
+    "twin log, copytruncate": Rotator(logrotate("copytruncate"), neighbor=twin_log, overtaken=TWIN_IS_READ),
+    "twin log, no rotation": Rotator(lambda _: [], neighbor=twin_log),
+    "dated directory": Rotator(logrotate(), neighbor=dated_directory),
+    "dump": Rotator(logrotate(), neighbor=dump),
     "same output, 100 bytes": Rotator(logrotate("delaycompress"), same_lines=3),
     "same output, 7 KB": Rotator(logrotate("delaycompress"), same_lines=200),
     "same output, also in the first file": Rotator(logrotate("delaycompress"), same_lines=200, greets=False),
@@ -208,6 +245,7 @@ ROTATORS = {
 
 def begin(w, rotator):
     """Creates the first file."""
+    w.neighbor = rotator.neighbor
     if rotator.first:
         w.open(rotator.first)
     else:

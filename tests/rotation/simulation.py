@@ -199,4 +199,7 @@ class Simulation:
             verdict = judge_recurring(*result, self.had_lookalike)
         else:
             verdict = judge_numbered(*result, self.rotator.has_local_times)
-        return max(verdict, Verdict.RESTART) if self.messages.tell() else verdict
+        messages = self.messages.getvalue().splitlines()
+        if self.rotator.neighbor is rotators.twin_log:
+            messages = [message for message in messages if not message.startswith("follow-file: omitting")]
+        return max(verdict, Verdict.RESTART) if messages else verdict

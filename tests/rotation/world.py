@@ -26,6 +26,7 @@ class World:
         self.late = {}  # by rotated file: the numbers of the lines that it got after the next file had begun
         self.names = []  # of the rotated files, oldest first
         self.files = {}  # by real inode
+        self.neighbor = None  # a function that is given the lines of each write, for another log
 
     def close(self):
         for fd in [self.fd, *(file.pin for file in self.files.values())]:
@@ -34,7 +35,8 @@ class World:
     def create(self, name):
         """Gives the file the lowest free inode number, so that numbers are reused at once on any file system."""
         os.makedirs(os.path.dirname(name) or ".", exist_ok=True)
-        pin = os.open(name, os.O_RDONLY | os.O_CREAT, 0o644)  # the real number is not reused while this is open
+        flags = os.O_RDONLY if os.path.isdir(name) else os.O_RDONLY | os.O_CREAT
+        pin = os.open(name, flags, 0o644)  # the real number is not reused while this is open
         if (real := os.fstat(pin).st_ino) in self.files:
             os.close(pin)
             return
@@ -75,6 +77,15 @@ class World:
         self.written += lines
         os.write(self.fd, "".join(line + "\n" for line in lines).encode())
         self.stamp(self.fd)
+        if self.neighbor:
+            self.neighbor(self, lines)
+
+    def append_to(self, name, lines):
+        """These lines are not to be stored."""
+        self.create(name)
+        with open(name, "a") as file:
+            file.writelines(line + "\n" for line in lines)
+        self.stamp(name)
 
     def write(self, count):
         """Each line begins with its number."""

@@ -29,3 +29,12 @@ teardown() { sc_teardown; }
 	git -C "$SC_ROOT" show 5d8c6fcd:examples/follow-file >released || skip 'this clone lacks that release'
 	"$SC_TESTS/rotation/run" 1-10 --upgrade-from released
 }
+
+@test "a first run over 8,760 rotated files takes linear work" {
+	python3 -B "$SC_TESTS/rotation/first_run.py" "$SC_ROOT/examples/follow-file" app.log.%Y%m%d%H
+}
+
+# bats test_tags=release
+@test "so it does if they are compressed, and have the date before the extension" {
+	python3 -B "$SC_TESTS/rotation/first_run.py" "$SC_ROOT/examples/follow-file" app-%Y-%m-%dT%H.log.gz
+}
