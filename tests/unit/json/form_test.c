@@ -67,7 +67,7 @@ TEST(a_bad_line_among_rows_is_wrapped_with_a_warning)
 {
 	expect(true, "{}\n{\"a\":NaN}\n{}", "rwr", "NaN");
 	expect(true, "{}\n{\"a\":1,\n{}", "rwr", "truncated");
-	expect(true, "{}\n[\n 1\n]", "r---", "jq -c");
+	expect(true, "{}\n[\n 1\n]", "rwrt", "jq -c");
 }
 
 TEST(text_is_wrapped)
