@@ -10,9 +10,8 @@ broker --no-state
 export LOG="$work/orders"
 sc-log create "$LOG"
 
-# --exec: one commit a message, acknowledged after it. Where speed matters more than the last messages before a crash:
+# --exec: one commit a message, acknowledged after it. If a crash may lose the last few messages, this saves a process for each:
 #     sc-node sub orders --endpoint archive --format data | sc-log append --quiet "$LOG"
-# commits what is there at once, and acknowledges what is in the pipe.
 bridge() {
 	# shellcheck disable=SC2016 # for the shell that runs it
 	node bridge sub orders --endpoint archive --format data --exec 'sc-log append --quiet "$LOG"'
