@@ -76,3 +76,38 @@ recreate() { # MESSAGES
 	[[ $(curl -sf "$base/a") == '[1,2,3,4,5]' ]]
 	jq -e '.stream == "/v1/stream/a" and .stream_id != "" and .end > 0' state
 }
+
+# pairs FIRST LAST [PRODUCER]
+pairs() { seq "$1" "$2" | sed 's/.*/[&,&]/' | sc-pub -q --create application/json -P "${3-a}" --state "${3-a}.state" "$base/b"; }
+
+stored() { curl -fsS "$base/b" | jq -c .; }
+
+@test "rows before a producer's first are refused, and can be published under a new name" {
+	pairs 4 6
+	pairs 4 7
+	pairs 6 8
+	run -79 pairs 1 9
+	[[ $output == *'began at 4'*'before offset 4 under a new --producer name'*'after offset 8'* ]]
+	pairs 1 3 backfill
+	pairs 9 9
+	[[ $(stored) == '[4,5,6,7,8,1,2,3,9]' ]]
+}
+
+@test "rows before a producer's first are refused while its first request is in doubt" {
+	pairs 4 4
+	jq -c '.after = 0 | .seq = 0' a.state >edited
+	mv edited a.state
+	run -65 pairs 1 6
+	[[ $output == *'found row 1 instead of 4'*'supply the same input'* ]]
+	pairs 4 6
+	[[ $(stored) == '[4,5,6]' ]]
+}
+
+@test "a state file without the first number refuses no earlier row, in any later run" {
+	pairs 4 6
+	jq -c 'del(.first)' a.state >edited
+	mv edited a.state
+	pairs 7 8
+	pairs 1 9
+	[[ $(stored) == '[4,5,6,7,8,9]' ]]
+}
