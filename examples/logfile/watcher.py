@@ -147,14 +147,15 @@ class Watcher:
         return next((entry for entry in nearest if entry.is_compressed and self.is_compressed_from(snapshot, entry, held)), None)
 
     def is_compressed_from(self, snapshot: Snapshot, entry: Entry, held: Entry) -> bool:
-        if not held.size:
-            return entry.modified_us >= held.modified_us and not snapshot.head(entry)
-        if entry.modified_us <= held.modified_us:
-            head = snapshot.head(entry)
-            return bool(head) and snapshot.head(held).startswith(head)
         # A newer file could also be a later one with the same output, or a mirror's longer version.
         known = self.held[held.inode]
         awaits_compression = known.successor not in (0, held.inode) and not known.was_compressed
+        if not held.size:
+            may_be_copy = entry.modified_us >= held.modified_us if awaits_compression else entry.modified_us == held.modified_us
+            return may_be_copy and not snapshot.head(entry)
+        if entry.modified_us <= held.modified_us:
+            head = snapshot.head(entry)
+            return bool(head) and snapshot.head(held).startswith(head)
         if not awaits_compression or self.has_time_of_deleted(entry) or not snapshot.begins_with(held, entry):
             return False
         return self.may_have_newer_copy(snapshot, held)

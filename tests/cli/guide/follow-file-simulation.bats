@@ -20,6 +20,10 @@ teardown() { sc_teardown; }
 	"$SC_TESTS/rotation/run" 671851831 --only 'same output, compress: overtaken'
 }
 
+@test "nor is an empty file taken for a later empty one, which would hide the files between them" {
+	"$SC_TESTS/rotation/run" 14 --only 'logrotate dateext, delaycompress: overtaken'
+}
+
 @test "an unread file that is compressed late is not skipped for a held one" {
 	"$SC_TESTS/rotation/run" 671851031 --only 'kubelet: stops'
 }
