@@ -12,7 +12,7 @@ def find_other_logs(snapshot: Snapshot, at: Position) -> list[Entry]:
     infixed = [entry for entry in snapshot.entries if entry.name.is_infixed]
     if not infixed or is_linked(snapshot, infixed) or has_unexplained_rotation(snapshot, at):
         return []
-    are_others = contradicts_rotation(snapshot, infixed) if at.crc is None else has_last_row_elsewhere(snapshot, at)
+    are_others = contradicts_rotation(snapshot, infixed) if at.crc is None else has_last_row_elsewhere(snapshot, infixed, at)
     return infixed if are_others else []
 
 
@@ -35,9 +35,14 @@ def contradicts_rotation(snapshot: Snapshot, infixed: list[Entry]) -> bool:
     return any(entry.modified_us > live.modified_us or snapshot.begins_with(live, entry) for entry in uncompressed)
 
 
-def has_last_row_elsewhere(snapshot: Snapshot, at: Position) -> bool:
-    """Whether it is in FILE, or in a file such as FILE.1."""
-    return any(snapshot.line_at(entry, at) for entry in reversed(snapshot.newer_than(at.after_us)) if not entry.name.is_infixed)
+def has_last_row_elsewhere(snapshot: Snapshot, infixed: list[Entry], at: Position) -> bool:
+    """Whether it is in FILE, or in a file such as FILE.1.
+
+    If that file and all the INFIXED ones are compressed, no other log is being written, so the rotator's names may have changed.
+    """
+    may_be_written = not all(entry.is_compressed for entry in infixed)
+    own = (entry for entry in reversed(snapshot.newer_than(at.after_us)) if not entry.name.is_infixed)
+    return any(snapshot.line_at(entry, at) for entry in own if may_be_written or not entry.is_compressed)
 
 
 def describe_omission(path: str, others: list[Entry]) -> str:
