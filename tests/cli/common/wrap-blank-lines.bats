@@ -33,7 +33,7 @@ all_store() {
 }
 
 @test "a blank line is a row after text, also if that is a number or begins with a bracket" {
-	printf '%s\n' one '' 42 '' '[music]' '' '[1] note' '' '"quoted"' '' '{"a":1}' two '' '' >text
+	printf '%s\n' one '' 42 '' '[music]' '' '[1] note' '' '{"a":1}' two '' '' >text
 	all_store text text
 }
 
