@@ -151,6 +151,27 @@ bool sc_trace_is_table(const struct sc_trace *t, size_t at)
 	return false;
 }
 
+static bool is_plain_view(const struct sc_trace *t, size_t at)
+{
+	return is_name(t, at) && sc_trace_begins_table(&t->script, at) &&
+	       sc_span_is_nocase(word(t, at), t->view) && !sc_trace_defining_name(t, at) &&
+	       !sc_edit_is(&t->script, sc_trace_table_alias(t, at) + 1, "(");
+}
+
+bool sc_trace_joins_view(const struct sc_trace *t, size_t at)
+{
+	size_t join = at;
+
+	/* The left table is NAME, NAME ALIAS or NAME AS ALIAS. */
+	for (size_t length = 1; length <= 3 && length < at; length++)
+		if (is_plain_view(t, at - length) && sc_trace_table_alias(t, at - length) == at - 1)
+			return true;
+	while (sc_edit_is(&t->script, join, AFTER_TABLE " OUTER"))
+		if (sc_edit_is(&t->script, join++, "JOIN"))
+			return is_plain_view(t, join);
+	return false;
+}
+
 struct sc_span sc_trace_from(struct sc_trace *t, size_t at)
 {
 	const size_t from = t->tokens[t->tokens[at].select].from;

@@ -68,6 +68,32 @@ load sql
 	gives 2 c=c.csv b=b.csv "SELECT m FROM c JOIN b ON b.day = c.day.replace('/', '-')"
 }
 
+@test "a NATURAL join of local dates with ISO dates is refused, and works with the advised conversion" {
+	printf 'the day,n\n15/03/2024,1\n' >a.csv
+	printf 'The Day,m\n2024-03-15,2\n' >b.csv
+	for join in 'b NATURAL JOIN a' 'a x NATURAL LEFT OUTER JOIN b y' 'a AS x NATURAL FULL JOIN b AS y' 'range(1), a NATURAL JOIN b'; do
+		refuses "join with ON instead of NATURAL, and use strptime(\"the day\", '%d/%m/%Y')::DATE" a=a.csv b=b.csv "FROM $join"
+	done
+	gives 1,2 a=a.csv b=b.csv "SELECT n, m FROM a JOIN b ON strptime(a.\"the day\", '%d/%m/%Y')::DATE = b.\"the day\""
+}
+
+@test "dates of two layouts that a NATURAL join or EXCEPT does not compare are accepted" {
+	printf 'id,day\n1,15/03/2024\n2,16/03/2024\n' >a.csv
+	printf 'id,day\n1,2024-03-15\n' >b.csv
+	printf 'id,due\n1,2024-03-15\n' >c.csv
+	while read -r query; do
+		gives 1 a=a.csv b=b.csv c=c.csv "$query"
+	done <<'END'
+SELECT id FROM a NATURAL JOIN c
+SELECT id FROM (SELECT id, strptime(day, '%d/%m/%Y')::DATE AS day FROM a) NATURAL JOIN b
+WITH a AS (SELECT id, strptime(day, '%d/%m/%Y')::DATE AS day FROM a) SELECT id FROM a NATURAL JOIN b
+SELECT id FROM b NATURAL JOIN (SELECT * EXCLUDE (day) FROM a)
+SELECT id FROM b NATURAL JOIN a x(id, other)
+SELECT id FROM a x(id, other) NATURAL JOIN b
+SELECT count(*) FROM (SELECT id FROM a EXCEPT SELECT id FROM b)
+END
+}
+
 @test "dates of one layout are joined, and compared with constants, beside those of another" {
 	printf 'day,iso\n15/03/2024,2024-03-15\n' >a.csv
 	gives 1 a.csv "SELECT count(*) FROM log WHERE day = '15/03/2024' AND '2024-03-15' = iso"

@@ -58,3 +58,28 @@ END
 	gives 2 t "SELECT count(*) FROM log WHERE msg LIKE '%code%'"
 	gives 2 t "SELECT count(*) FROM log WHERE msg = '{\"code\":0,\"msg\":\"PONG\"}'"
 }
+
+@test "msg means the key if it must match a word, whichever other keys the rows have" {
+	add '{"severity":"ERROR","msg":"failed"}' '{"severity":"INFO","msg":"échec"}' '{"p":1}'
+	for test in "= 'failed'" "LIKE 'fail%'" "ILIKE 'FAIL%'" "IN ('failed', 'lost')" "= 'échec'"; do
+		gives 1 t "SELECT count(*) FROM log WHERE msg $test"
+	done
+	refuses 'msg can mean a whole row' t "SELECT msg->>'severity' FROM log WHERE msg = 'failed'"
+	gives ERROR t "SELECT msg->>'severity' FROM log WHERE msg->>'msg' = 'failed'"
+	gives ERROR t --infer "SELECT severity FROM log WHERE msg = 'failed'"
+	gives 0 t --from 3 "SELECT count(*) FROM log WHERE msg = 'failed'"
+	gives 0 t --from 4 "SELECT count(*) FROM log WHERE msg = 'failed'"
+}
+
+@test "a logger's msg may equal a text that begins with no letter" {
+	add '{"level":"WARN","msg":"404"}' '{"level":"INFO","msg":"[db] up"}'
+	gives 1 t "SELECT count(*) FROM log WHERE msg = '404'"
+	gives 1 t "SELECT count(*) FROM log WHERE msg = '[db] up'"
+}
+
+@test "beside a key msg, a test that whole rows can pass still gets them" {
+	add 12 null '{"msg":"pong"}' '{"p":1}'
+	gives 1 t "SELECT count(*) FROM log WHERE msg LIKE '1%'"
+	gives 1 t "SELECT count(*) FROM log WHERE msg = 'null'"
+	gives 4 t "SELECT count(*) FROM log WHERE msg <> 'pong'"
+}

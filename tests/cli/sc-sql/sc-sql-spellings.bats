@@ -34,6 +34,18 @@ load sql
 	gives 40000,40000.5,40000.5 t 'SELECT count(*), max(a), max(b) FROM (SELECT a, b FROM log GROUP BY a, b)'
 }
 
+@test "two spellings are found with many values between them" {
+	{ echo 250.2; seq -f %.0f.5 1000 80999; echo 250.20; } | sed 's/.*/{"v":"&"}/' | sc-log append -q --create t
+	refuses 'in two spellings' t 'SELECT v, count(*) FROM log GROUP BY v ORDER BY v LIMIT 1'
+	gives 250.2,2 t 'SELECT v::DOUBLE, count(*) FROM log GROUP BY v::DOUBLE ORDER BY v::DOUBLE LIMIT 1'
+}
+
+# bats test_tags=release
+@test "more distinct values than the check can remember are not refused" {
+	seq -f '{"v":"%.0f.5"}' 4500000 | sc-log append -q --create t
+	gives 4500000,4500000.5 t 'SELECT count(*), max(v) FROM (SELECT v FROM log GROUP BY v)'
+}
+
 @test "an equality between two fields of quoted fractions needs a cast" {
 	add_trades
 	refuses 'p::DOUBLE for values, or ::VARCHAR for text' t --infer 'SELECT count(*) FROM log WHERE p = ask'

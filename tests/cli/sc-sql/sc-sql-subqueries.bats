@@ -51,6 +51,35 @@ add_late_schema() {
 	gives b t m=m.csv 'SELECT name FROM m WHERE id NOT IN (SELECT DISTINCT id FROM log WHERE id > 0)'
 }
 
+@test "id = m.id tests a key that no recent row has" {
+	add_feed_with_reply
+	seq 3000 | sed 's/.*/{"p":&}/' | sc-log append -q t
+	gives a t m=m.csv 'SELECT name FROM m WHERE EXISTS (FROM log WHERE id = m.id)'
+	gives b t m=m.csv 'SELECT name FROM m x WHERE NOT EXISTS (FROM log WHERE x.id = id)'
+	refuses "write msg->>'id'" t m=m.csv "SELECT name FROM m WHERE EXISTS (FROM log WHERE id = m.id AND msg->>'p' IS NULL)"
+	gives a t m=m.csv "SELECT name FROM m WHERE EXISTS (FROM log WHERE msg->>'id' = m.id AND msg->>'p' IS NULL)"
+}
+
+@test "a key that another table also has is selected in a subquery's list, and compared through msg" {
+	add_feed_with_reply
+	gives 'a,1 b,1' t m=m.csv 'SELECT name, (SELECT max(id) FROM log) FROM m ORDER BY 1'
+	gives a t m=m.csv "SELECT name FROM m WHERE EXISTS (FROM log WHERE msg->>'id' = id)"
+}
+
+@test "an outer column in a subquery over WITH is refused if some rows lack the schema" {
+	add_late_schema
+	while read -r query; do
+		refuses 'add --infer to give them columns' t o=other.csv "$query"
+		gives 2 t o=other.csv --infer "$query"
+	done <<'END'
+WITH w AS (SELECT k FROM o) SELECT count(*) FROM log WHERE EXISTS (FROM w WHERE k = id)
+SELECT count(*) FROM log WHERE EXISTS (WITH w(k) AS (VALUES (1), (2)) FROM w WHERE k = id)
+WITH v AS (FROM o) SELECT count(*) FROM (WITH w AS (FROM v) SELECT 1 FROM log WHERE EXISTS (FROM w WHERE k = id))
+WITH o AS (SELECT 1 AS id FROM log WHERE EXISTS (FROM o WHERE k = id)) SELECT count(*) FROM o
+CREATE TABLE x AS WITH w AS (FROM o) SELECT 1 FROM log WHERE EXISTS (FROM w WHERE k = id); SELECT count(*) FROM x
+END
+}
+
 @test "an outer column in a subquery is refused if some rows lack the schema" {
 	add_late_schema
 	while read -r condition; do
@@ -74,6 +103,9 @@ SELECT count(*) FROM log WHERE sc_offset IN (SELECT id FROM m)
 SELECT count(*) FROM log WHERE sc_offset IN (SELECT range FROM range(1) UNION SELECT id FROM m)
 SELECT count(*) FROM log WHERE sc_offset IN (SELECT unnest(list_transform([0, 1], lambda id: id + 1)))
 WITH x AS (FROM m) SELECT count(*) FROM log WHERE sc_offset IN (SELECT id FROM x)
+CREATE TABLE x AS FROM m; SELECT count(*) FROM log WHERE sc_offset IN (SELECT id FROM x)
+CREATE TABLE x AS FROM m; WITH w AS (FROM x) SELECT count(*) FROM log WHERE sc_offset IN (SELECT id FROM w)
+WITH w AS (SELECT k FROM m) SELECT count(*) FROM log WHERE sc_offset IN (SELECT k AS id FROM w ORDER BY id)
 SELECT count(*) FROM log WHERE EXISTS (FROM range(1) WHERE EXISTS (FROM m WHERE id = sc_offset))
 WITH x AS (FROM m) SELECT count(*) FROM log WHERE EXISTS (FROM range(1) WHERE EXISTS (FROM x WHERE x.id = sc_offset))
 END
