@@ -187,17 +187,29 @@ function setItems(list, items) {
   })
 }
 
+// A browser may break a line after any hyphen, which would split an option or a program's name.
+function withWholeOptions(text) {
+  return text.split(/(?<!\S)((?:--?|sc-)[a-z][a-z-]{0,24})/i).map((part, i) => i % 2 ? create('span', part, 'unbroken') : part)
+}
+
+// Like setText, for a text that has a command.
+function setCommand(element, text) {
+  if (element.textContent !== text) element.replaceChildren(...withWholeOptions(text))
+}
+
 // The commands occur in the text in their order.
 function withCommands(text, commands = []) {
-  if (!commands.length) return [text]
+  if (!commands.length) return withWholeOptions(text)
   const last = commands.at(-1)
   const at = text.lastIndexOf(last)
-  return [...withCommands(text.slice(0, at), commands.slice(0, -1)), create('code', last), text.slice(at + last.length)]
+  const code = create('code')
+  setCommand(code, last)
+  return [...withCommands(text.slice(0, at), commands.slice(0, -1)), code, ...withWholeOptions(text.slice(at + last.length))]
 }
 
 function setProblems(list, problems) {
   setItems(list, problems.map(({ level, text, commands }) =>
-    level ? [create('b', ...LEVELS[level]), ' ', ...withCommands(text, commands)] : [text]))
+    level ? [create('b', ...LEVELS[level]), ' ', ...withCommands(text, commands)] : withWholeOptions(text)))
 }
 
 function drawChart(svg, history) {
@@ -216,7 +228,8 @@ function drawTotals() {
   const sum = value => [...streams.values()].reduce((total, stream) => total + (value(stream) || 0), 0)
   setText($('server'), `${server.version} · up ${formatDuration(server.uptime_ms)}`)
   setText($('total-streams'), exact(streams.size))
-  setText($('total-rate'), formatRate(sum(stream => stream.rate)))
+  const isMeasuring = streams.size && [...streams.values()].every(stream => stream.rate === undefined)
+  setText($('total-rate'), isMeasuring ? NONE : formatRate(sum(stream => stream.rate)))
   setText($('total-subscribers'), exact(sum(stream => stream.subscribers)))
   setText($('total-size'), formatBytes(sum(localBytes)))
   const measured = [...streams.values()].filter(stream => 'disk_free_bytes' in stream)
@@ -356,7 +369,7 @@ function drawSelected() {
   setText($('free'), free === NONE ? '' : `${free} free on this disk.`, freeTone)
   setText($('archive'), describeArchive(stream), archiveLabel(stream)[1])
   setText($('verified'), describeVerification(stream))
-  setText($('command'), subscribeCommand(stream))
+  setCommand($('command'), subscribeCommand(stream))
 
   const sizes = [stream.journal_bytes, stream.segment_bytes, showsArchive(stream) ? stream.archive_bytes : undefined]
   $('tiers').hidden = !stream.durable
@@ -366,7 +379,7 @@ function drawSelected() {
     setText(label, formatBytes(bytes))
   })
   drawConsumers(stream.consumers)
-  setText($('retire'), retireCommand(stream))
+  setCommand($('retire'), retireCommand(stream))
   drawTailState()
 }
 
@@ -472,7 +485,7 @@ function drawTimeline(timeline) {
   if (omitted) notes.unshift(`${exact(omitted)} more are drawn but not listed; see sc-log info.`)
   for (const label of document.querySelectorAll('.until')) setText(label, formatTime(until_ms).slice(11))
   setItems($('events'), foldGaps(events).sort((a, b) => b.span[0] - a.span[0]).map(describeEvent))
-  setText($('timeline-note'), notes.join(' '))
+  setCommand($('timeline-note'), notes.join(' '))
 }
 
 // The tail and the subscribers
@@ -524,6 +537,14 @@ function acceptDetail(detail) {
   drawTailState()
 }
 
+// The server replaces the bytes of a name that is not UTF-8, and the page cannot ask for that stream.
+function showMissingDetail() {
+  const reason = selected.name.includes('\ufffd') ? 'its name is not UTF-8; rename the log' : 'it is no longer served'
+  setProblems($('problem'), [...problemsOf(streams.get(selected.name)), { text: `Cannot show this stream's details: ${reason}.` }])
+  selected.failed = true
+  drawTailState()
+}
+
 function draw() {
   updateSelection()
   drawTotals()
@@ -570,6 +591,16 @@ async function request(query, signal) {
   const body = await response.json()
   signal.throwIfAborted()
   return body
+}
+
+// A 404 concerns only that stream, so the rest of the page stays live.
+async function renewDetail(signal) {
+  try {
+    acceptDetail(await request(new URLSearchParams({ detail: selected.name, after: selected.after }), signal))
+  } catch (error) {
+    if (error.status !== 404 || signal.aborted) throw error
+    showMissingDetail()
+  }
 }
 
 // Only for the rows that are shown, oldest first. Names that do not fit into the URL wait for the next poll.
@@ -668,9 +699,7 @@ async function poll() {
   while (!signal.aborted && !document.hidden) {
     try {
       acceptOverview(await request('overview', signal))
-      if (selected) {
-        acceptDetail(await request(new URLSearchParams({ detail: selected.name, after: selected.after }), signal))
-      }
+      if (selected) await renewDetail(signal)
       await renewTimelines(signal)
     } catch (error) {
       if (signal.aborted) return

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # The data behind the status page of sc-serve, and its metrics. The browser tests are in tests/interop.
-# shellcheck disable=SC2154 # common.bash sets port and url
+# shellcheck disable=SC2154,SC2016 # common.bash sets port and url; $text is a key
 
 load ../../lib/common
 
@@ -32,7 +32,13 @@ has_metric() { get /metrics >metrics && grep -qx "sc_stream_$1" metrics; }
 	serve server =-
 	holds detail= '.rows == [] and .age_ms == null and .journal_bytes == null'
 	say server "$(printf '"%01998d"' 0)"
-	wait_for holds detail= '.rows[0] | .position == "1" and .omitted_bytes == 976'
+	wait_for holds detail= '.rows[0] | .position == "1" and .omitted_bytes == 974'
+}
+
+@test "the tail decodes recorded text before it truncates it" {
+	printf '{"sc_at":[0,1,2],%s}\n' "$(printf '"$text":"%02000d"' 0)" '"$base64":"Y2Fm6Q=="' '"id":1' | sc-log append -q t
+	serve server t
+	holds 'detail=t&after=30' '[.rows[] | .text, .omitted_bytes] == ["0" * 1024, 976, "caf\\xe9", 0, "{\"id\":1}", 0]'
 }
 
 @test "sizes and archive state come from local records" {
