@@ -14,32 +14,40 @@ setup() {
 
 teardown() { sc_teardown; }
 
-trade() { echo "{\"side\":\"$1\",\"price\":$2}" | sc-log append -q --create trades; }
 serve_log() { ready server "${in_network[@]}" sc-serve "$1"; }
 
-@test "the page starts after retention, shows each row once across a restart, and shows a refusal" {
-	trade buy 100
+@test "the page shows new lines and exact messages as text, each once across a restart, and shows a disconnection and a refusal" {
+	echo old >app.log
+	record() { FILE=app.log sc-capture -q --options-file "$SC_ROOT/examples/feeds/file.options" --log trades --count 1; }
+	record
 	mkdir backup
 	sc-seal trades --archive backup --force --keep-local 1B
-	trade '<b>buy' 101
+	echo '"local"' | sc-log append -q trades
 	serve_log trades
 	guide print recipes.md 'Follow a log in a browser' | sh -e
 	start site "${in_network[@]}" python3 -u -m http.server -b 127.0.0.1
 	wait_for has site.out '/)'
+	printf '%s\n' '3: <b>GET / "quoted"' '4: {"side":"<b>buy","id":18446744073709551615}' '5: null' >wanted
 	start browser "${in_network[@]}" node -e 'require(process.argv[1]).withPage(async (page) => {
-		let text = "";
+		const wanted = require("fs").readFileSync("wanted", "utf8").split(/(?<=\n)/);
 		await page.goto("http://127.0.0.1:8000/trades.html");
-		for (const line of ["2: <b>buy at 101", "3: sell at 99", "The server refused the request. Reload to retry."]) {
-			await page.waitForFunction((wanted) => rows.textContent === wanted, text += line + "\n");
+		for (const step of [[/^Connected/, 0], [/^Connected/, 1], [/^Disconnected/, 1], [/^Connected/, 3], [/refused/, 3]]) {
+			await page.waitForFunction(([pattern, text]) => pattern.test(state.textContent) && rows.textContent === text,
+				[step[0], wanted.slice(0, step[1]).join("")]);
 			console.log("shown");
 		}
 	})' "$SC_TESTS/interop/chromium.js"
 	wait_for lines browser.out 1
-	stop server
-	trade sell 99
-	serve_log trades
+	echo '<b>GET / "quoted"' >>app.log
+	record
 	wait_for lines browser.out 2
-	serve_log other=trades
+	stop server
 	wait_for lines browser.out 3
+	printf '%s\n' '{"side":"<b>buy","id":18446744073709551615}' null | sc-log append -q trades
+	serve_log trades
+	wait_for lines browser.out 4
+	stop server
+	serve_log other=trades
+	wait_for lines browser.out 5
 	await browser
 }
