@@ -166,7 +166,7 @@ heartbeats() { grep -c 'GET /trades .* 200' monitor.err; }
 
 	follow_guide recipes.md "$heading"
 	rm -r data
-	printf '%s\n' '{"id":12345678901234567890,"p":0.10}' '{"a":NaN}' '{"a":01}' '[1,2]' '' $'\tat f ' '{' '{}{}' 'a,b' 7 null >lines
+	printf '%s\n' '{"id":12345678901234567890,"p":0.10}' '{"a":NaN}' '{"a":01}' '[1,2]' $'\tat f ' '' '{' '{}{}' 'a,b' 7 null >lines
 	echo 'print(open("lines").read(), end="")' >app.py
 	guide print recipes.md "$heading" 2 | sh -e
 	prints <(head -n 1 lines) sc-log read data/app --payload --count 1
