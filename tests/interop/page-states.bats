@@ -21,6 +21,12 @@ create() { echo "${2:-1}" | sc-log append -q --create "data/$1"; }
 is_listening() { sc-log info --json "$1" | jq -e '.rows > 0 and all(.outages[]; .kind != "open")'; }
 serve_data() { ready server "${in_network[@]}" sc-serve --dir data "$@"; }
 
+# page-states.js expects these lines.
+record_file() {
+	printf '%b\n' 'GET /<b>bold</b>  "quoted"' '{"id":18446744073709551615}' 'caf\xe9' '{"$text":1}' >access.log
+	FILE=access.log sc-capture --options-file "$SC_ROOT/examples/feeds/file.options" --log "$1" --count 4
+}
+
 # browse SCENARIO NAME: the scenario may signal what was started as NAME.
 browse() { "${in_network[@]}" node "$SC_TESTS/interop/page-states.js" "$1" "${sc_pids[$2]}"; }
 
@@ -123,10 +129,34 @@ start_minio() {
 }
 
 @test "the dashboard waits for its log, shows a recorded file as text, and follows a recreated log" {
-	printf '%b\n' 'GET /<b>bold</b>  "quoted"' '{"id":18446744073709551615}' 'caf\xe9' '{"$text":1}' >access.log
-	FILE=access.log sc-capture --options-file "$SC_ROOT/examples/feeds/file.options" --log access --count 4
+	record_file access
 	serve_data
 	browse text server
+}
+
+@test "the page shows recorded text, no early rate and whole options, and survives a 404; the dashboard shows what is replayed" {
+	record_file data/access
+	create $'Ba\xe9z' '"singer"'
+	create many "$(seq 200)"
+	create archived '"old"'
+	mkdir backup
+	sc-seal data/archived --archive backup --force --keep-local 1B
+	create archived '"local"'
+	for n in 1 2 3; do
+		create damaged "$n"
+		sc-seal data/damaged --force
+	done
+	rm data/damaged/sealed/*02-*02.*
+	ready anonymous "${in_network[@]}" sc-serve --no-auth --listen :8766 data/archived
+	serve_data --max-replay 10
+	start browser "${in_network[@]}" node "$SC_TESTS/interop/page-states.js" partial
+	wait_for -t 300 grep -q . browser.out browser.err
+	diff /dev/null browser.err
+	stop server
+	create many 201
+	serve_data --max-replay 10
+	await browser
+	[[ $ended -eq 0 ]]
 }
 
 # bats test_tags=release

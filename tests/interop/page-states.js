@@ -9,6 +9,7 @@ const { withPage } = require('./chromium');
 const [scenario, pid] = [process.argv[2], Number(process.argv[3])];
 const HOME = 'http://127.0.0.1:8765/';
 const SCREENS = { phone: { width: 360, height: 700 }, desktop: { width: 1280, height: 800 } };
+const RECORDED_LINES = ['GET /<b>bold</b>  "quoted"', '{"id":18446744073709551615}', 'caf\\xe9', '{"$text":1}'];
 const tabs = {};
 
 const sh = (command) => String(execSync(command));
@@ -16,8 +17,9 @@ const each = (action) => Promise.all(Object.values(tabs).map(action));
 const open = (url) => each((page) => page.goto(url));
 const shows = (selector, hasText) => each((page) => page.locator(selector, { hasText }).first().waitFor());
 const hasTitle = (pattern) => each((page) => page.waitForFunction((title) => title.test(document.title), pattern));
-const hasRows = (texts) => each((page) => page.waitForFunction((wanted) =>
-	JSON.stringify([...document.querySelectorAll('td + td')].map((cell) => cell.textContent).reverse()) === wanted, JSON.stringify(texts)));
+const hasRows = (texts, table = '#rows') => each((page) => page.waitForFunction(([cells, wanted]) =>
+	JSON.stringify([...document.querySelectorAll(cells)].map((cell) => cell.textContent).reverse()) === wanted,
+[`${table} td + td`, JSON.stringify(texts)]));
 const hides = (selector) => each(async (page) => assert.ok(await page.isHidden(selector), `${selector} is visible`));
 
 function setTokens(text) {
@@ -106,7 +108,104 @@ async function checkStoppedCapture() {
 	await inspect('outage-list');
 }
 
+// At no width does a line of the command end inside an option.
+async function checkOptionsAreWhole(selector) {
+	const lineCounts = await tabs.phone.locator(selector).first().evaluate((command) => {
+		const counts = new Set();
+		for (let width = 150; width < 340; width += 5) {
+			command.style.maxWidth = `${width}px`;
+			const texts = document.createTreeWalker(command, NodeFilter.SHOW_TEXT);
+			while (texts.nextNode()) {
+				for (const { 0: option, index } of texts.currentNode.data.matchAll(/--[a-z-]+/g)) {
+					const range = new Range();
+					range.setStart(texts.currentNode, index);
+					range.setEnd(texts.currentNode, index + option.length);
+					counts.add(range.getClientRects().length);
+				}
+			}
+		}
+		command.removeAttribute('style');
+		return [...counts];
+	});
+	assert.deepEqual(lineCounts, [1]);
+}
+
+// A rate needs two overviews, so the second is held back.
+async function checkFirstRate() {
+	const { promise: released, resolve: release } = Promise.withResolvers();
+	await each((page) => {
+		let count = 0;
+		return page.route(/\?overview$/, async (route) => {
+			if (count++) await released;
+			await route.continue();
+		});
+	});
+	await open(HOME);
+	await shows('#total-rate', /^–$/);
+	release();
+	await shows('#total-rate', /^0$/);
+	await each((page) => page.unrouteAll({ behavior: 'wait' }));
+}
+
+async function checkMissingDetails() {
+	await open(`${HOME}#stream=Ba%EF%BF%BDz`);
+	await shows('#problem', 'its name is not UTF-8; rename the log');
+	await shows('#tail-state', 'not available');
+	await shows('#connection', 'Live');
+	await inspect('latin-1');
+	await tabs.phone.click('#back');
+	sh('mv data/Ba*z data/Baez && sc-log create -q data/other');
+	await shows('#streams a', 'other');
+	await shows('#connection', 'Live');
+	await open(`${HOME}#stream=Baez`);
+	await shows('#tail', 'singer');
+	await each(async (page) => assert.doesNotMatch(await page.textContent('#problem'), /Cannot show/));
+
+	// A log that is deleted between two requests gets this response only once, so the browser substitutes it.
+	await each((page) => page.route(/\?detail=/, (route) => route.fulfill({ status: 404 })));
+	await shows('#problem', 'it is no longer served');
+	await shows('#connection', 'Live');
+	await each((page) => page.unrouteAll({ behavior: 'wait' }));
+}
+
+// The phone cannot use WebSockets, so it gets its refusals over HTTP.
+async function checkPartialReplays(dashboard) {
+	const lastTen = (last) => Array.from({ length: 10 }, (_, i) => String(last - 9 + i));
+	await tabs.phone.addInitScript(() => {
+		window.WebSocket = function () { setTimeout(() => this.onclose({ code: 1006 })); };
+	});
+	await open(`${dashboard}?127.0.0.1:8766/archived`);
+	await hasRows(['local']);
+	await shows('#state', /^live$/);
+	await open(`${dashboard}?127.0.0.1:8765/archived`);
+	await shows('#rows tr:first-child', 'local');
+	await shows('#state', /^live$/);
+
+	await open(`${dashboard}?127.0.0.1:8765/damaged`);
+	await hasRows(['3']);
+	await shows('#state', /^live; rows before 3 were skipped/);
+
+	await open(`${dashboard}?127.0.0.1:8765/many`);
+	await hasRows(lastTen(200));
+	await shows('#state', /^live; earlier rows were skipped, because the server has --max-replay 10$/);
+	await inspect('max-replay');
+	console.log('restart');
+	await hasRows(lastTen(201));
+	await shows('#state', /^live; earlier rows were skipped/);
+}
+
 const scenarios = {
+	async partial(pagePort) {
+		await checkFirstRate();
+		await open(`${HOME}#stream=access`);
+		await hasRows(RECORDED_LINES, '#tail');
+		await checkOptionsAreWhole('#command');
+		await each((page) => page.locator('#command').scrollIntoViewIfNeeded());
+		await inspect('tail');
+		await checkMissingDetails();
+		await checkPartialReplays(`http://127.0.0.1:${pagePort}/dashboard.html`);
+	},
+
 	async outsider() {
 		await open(`${HOME}#stream=open`);
 		await shows('#tail', 'public');
@@ -213,6 +312,7 @@ const scenarios = {
 		await showsNoArchive();
 		await shows('#problem code', /^mkdir -p /);
 		await inspect('missing');
+		await checkOptionsAreWhole('#problem code');
 
 		sh(await tabs.phone.textContent('#problem code'));
 		await shows('#archive.good', 'Every row is archived');
@@ -223,11 +323,11 @@ const scenarios = {
 	async replica() {
 		await open('https://localhost:8765/#stream=t');
 		await signIn('first');
-		await shows('#tail', '"<b>old"');
+		await shows('#tail td', /^<b>old$/);
 		await shows('#health.good', 'OK');
 		await shows('#command', 'sc-sub wss://localhost:8765/t --last 10 --token-file TOKEN_FILE');
 		sh(`echo '"<b>new"' | sc-log append -q --store "file://$PWD/bucket" leader/t`);
-		await shows('#tail', '"<b>new"');
+		await shows('#tail td', /^<b>new$/);
 		await shows('#end-offset', /^3$/);
 		await inspect('replica');
 		fs.writeFileSync('TOKEN_FILE', 'first\n');
@@ -241,16 +341,16 @@ const scenarios = {
 
 	async text(pagePort) {
 		await open(`http://127.0.0.1:${pagePort}/dashboard.html?ws://127.0.0.1:8765/access`);
-		await shows('#state.failed', /no_such_stream.*retrying$/);
+		await shows('#state.failed', /^refused: the server has no stream “access”; retrying$/);
 		await hasTitle(/^Not live · access$/);
 		await inspect('no-log');
 		sh('mv access data/');
-		await hasRows(['GET /<b>bold</b>  "quoted"', '{"id":18446744073709551615}', 'caf\\xe9', '{"$text":1}']);
+		await hasRows(RECORDED_LINES);
 		await hasTitle(/^access$/);
 		await inspect('text');
 
 		sh('mv data/access removed');
-		await shows('#state.failed', 'no_such_stream');
+		await shows('#state.failed', 'has no stream');
 		await hasRows([]);
 		sh('echo null | sc-log append -q --create data/access');
 		await hasRows(['null']);
@@ -289,8 +389,10 @@ const scenarios = {
 		await shows('#state', 'cannot use the address ws://[<b>');
 		await inspect('address');
 		await open(`${dashboard}?localhost:8765/<b>#other`);
-		await shows('#state', /^refused: .*no_such_stream.*<b>/);
+		await shows('#state', /^refused: the server has no stream “<b>” \(it has café<b>\)/);
 		await inspect('refused');
+		await open(`http://127.0.0.1:${pagePort}/dashboard.html?127.0.0.1:8765/café<b>`);
+		await shows('#state', "refused: a token is needed; append #TOKEN to this page's address");
 		for (const address of ['ws://127.0.0.1', 'http://127.0.0.1', '127.0.0.1']) {
 			await open(`${dashboard}?${address}:8765/café<b>#first`);
 			await shows('#name', 'café<b>');
