@@ -56,8 +56,8 @@ static struct sc_fast_need *trace(struct sc_fast_program *p, const struct sc_fas
 	case SC_FAST_TEMPLATE:
 		trace(p, n->right, input);
 		[[fallthrough]];
-	case SC_FAST_CALL: /* never runs on the whole input */
-		need_whole(input == p->needs ? NULL : input);
+	case SC_FAST_CALL: /* libjq never gets the whole input, but a search checks it for an error */
+		need_whole(input == p->needs && !n->call.regex ? NULL : input);
 		return NULL;
 	case SC_FAST_PIPE:
 		return trace(p, n->right, trace(p, n->left, input));
