@@ -1,4 +1,4 @@
-"""Everyday commands against their peers: a search, a template, filters that need libjq, and --wrap (rows of bench.py).
+"""Everyday commands against their peers: searches, exports, filters that need libjq, --wrap and imports (rows of bench.py).
 
 SC_BENCH_SCALE multiplies the numbers of rows. A small value only shows that the group works.
 """
@@ -13,6 +13,7 @@ import statistics
 import subprocess
 import sys
 from collections.abc import Iterable
+from datetime import datetime, timedelta
 from pathlib import Path
 from typing import Any
 
@@ -23,11 +24,27 @@ from pipeline import timed
 from streams import INTEROP
 
 JQ = os.path.join(INTEROP, "jq", "bin", "jq")
-SEARCH = '.. | strings | test("error"; "i")'
-TEMPLATE = r'"\(.time) \(.product_id) \(.type)"'
+# Each has ripgrep's options for the same search, and a target.
+SEARCHES = {
+    "all strings": ('.. | strings | test("error"; "i")', ["-i", "error"], 3),
+    "all strings with test?": ('.. | test("error"; "i")?', ["-i", "error"], 2),
+    "all strings for $ENV": ('.. | strings | test($ENV.WORD; "i")', ["-i", "error"], 2),
+    "tostring with test": ('tostring | test("error"; "i")', ["-i", "error"], 3),
+    "tostring with contains": ('tostring | contains("Error")', ["Error"], 3),
+    "tostring with ascii_downcase": ('tostring | ascii_downcase | contains("error")', ["-i", "error"], 5),
+}
+EXPORTS = {
+    "a template": r'"\(.time) \(.product_id) \(.type)"',
+    "@csv": "[.time, .side, .sequence] | @csv",
+    "@tsv": "[.time, .side, .sequence] | @tsv",
+}
+ACCESS_TIME = r'."$text" | capture("\\[(?<t>[^]]+)").t'
+LOCAL_TIME = '.time | values + " local"'
+ZONE = "Europe/Berlin"
+FIRST_MOMENT = datetime(2024, 7, 1, 12)
 LIBJQ_PROGRAMS = {
     "del": "del(.time)",
-    "@csv": "[.time, .product_id, .type] | @csv",
+    "@sh": "[.time, .product_id, .type] | @sh",
     "a new member": '. + {venue: "coinbase"}',
     "an update": ".product_id |= ascii_downcase",
     "keys": "keys",
@@ -41,11 +58,11 @@ def scaled(rows: int) -> range:
     return range(round(rows * float(os.environ.get("SC_BENCH_SCALE", "1"))))
 
 
-def request(rng: random.Random) -> str:
+def request(rng: random.Random, moment: datetime = FIRST_MOMENT) -> str:
     """A line of an access log. One in a thousand mentions an error."""
     page = "Error" if rng.randrange(1000) == 0 else "item"
     return (
-        f"10.0.{rng.randrange(256)}.{rng.randrange(256)} - - [01/Jul/2024:12:00:{rng.randrange(60):02} +0000] "
+        f"10.0.{rng.randrange(256)}.{rng.randrange(256)} - - [{moment:%d/%b/%Y:%T} +0000] "
         f'"GET /{page}/{rng.randrange(10**6)} HTTP/1.1" 200 {rng.randrange(10**5)} "-" "curl/8.5"'
     )
 
@@ -120,29 +137,31 @@ def compare(b: Any, ours: list[str], theirs: list[str], clock: int, rounds: int 
 def bench_string_search(b: Any, record: Report, missing: Report) -> None:
     """ripgrep decompresses in a child process, whose CPU time is included. With one thread, it keeps the files in order."""
     for name, make_line, rows in (("journal", journal_entry, 200_000), ("text", request, 1_000_000)):
-        what = f"search of all strings, {name}, CPU ms"
         if why := why_missing("ripgrep"):
-            missing(what, "rg -z", why)
+            missing(f"searches, {name}, CPU ms", "rg -z", why)
             continue
         rng = random.Random(1)
         log = sealed_log(b, f"everyday-{name}", write_lines(b.path("lines"), (make_line(rng) for _ in scaled(rows))))
-        rg, env = unpacked("ripgrep", "usr/bin/rg", "-z", "-i", "-j1", "--no-filename", "error", *segments(log))
-        theirs = ["env", f"LD_LIBRARY_PATH={env['LD_LIBRARY_PATH']}", *rg]
-        record(what, "ms", *compare(b, [b.prog("sc-log"), "read", log, "--where", SEARCH], theirs, CPU), "rg -z", 3, "less")
+        for form, (condition, options, target) in SEARCHES.items():
+            rg, env = unpacked("ripgrep", "usr/bin/rg", "-z", "-j1", "--no-filename", *options, *segments(log))
+            ours = ["env", "WORD=error", b.prog("sc-log"), "read", log, "--where", condition]
+            theirs = ["env", f"LD_LIBRARY_PATH={env['LD_LIBRARY_PATH']}", *rg]
+            record(f"search of {form}, {name}, CPU ms", "ms", *compare(b, ours, theirs, CPU), "rg -z", target, "less")
 
 
 def bench_filters(b: Any, record: Report, missing: Report) -> None:
-    """For the template, sc reads a journal and jq a plain file. For the other programs, both decompress the same segments."""
+    """For the exports, sc reads a journal and jq a plain file. For the other programs, both decompress the same segments."""
     if why := why_missing("jq"):
-        missing("--filter with a template, and with libjq", "jq 1.8", why)
+        missing("--filter with exports, and with libjq", "jq 1.8", why)
         return
     texts = [text.decode() for text in messages()]
     rows = write_lines(b.path("lines"), (texts[i % len(texts)] for i in scaled(200_000)))
     log = b.path("everyday-feed")
     subprocess.run(append_command(b, log, rows), check=True)
     read = [b.prog("sc-log"), "read", log]
-    times = compare(b, [*read, "--raw", "--filter", TEMPLATE], [JQ, "-r", TEMPLATE, rows], CPU)
-    record("--filter with a template, CPU ms", "ms", *times, "jq 1.8", 0.25, "less")
+    for name, program in EXPORTS.items():
+        times = compare(b, [*read, "--raw", "--filter", program], [JQ, "-r", program, rows], CPU)
+        record(f"--filter with {name}, CPU ms", "ms", *times, "jq 1.8", 0.25, "less")
     subprocess.run([b.prog("sc-seal"), "-q", "--force", log], check=True)
     results = []
     for name, program in LIBJQ_PROGRAMS.items():
@@ -154,24 +173,35 @@ def bench_filters(b: Any, record: Report, missing: Report) -> None:
     record("--filter with libjq, the median program, ms", "ms", *results[len(results) // 2], "zstdcat | jq 1.8", 0.7, "less")
 
 
-def bench_wrap(b: Any, record: Report) -> None:
-    rng = random.Random(1)
-    lines = [request(rng) for _ in scaled(1_000_000)]
-    text = write_lines(b.path("lines"), lines)
-    objects = write_lines(b.path("objects"), (json.dumps({"$text": line}, separators=(",", ":")) for line in lines))
-    logs = [b.path("everyday-wrapped"), b.path("everyday-objects")]
-    commands = [append_command(b, logs[0], text, "--wrap"), append_command(b, logs[1], objects)]
+def compare_appends(b: Any, ours: list[str], theirs: list[str]) -> list[list[float]]:
+    """CPU milliseconds of two appends, in turns. Each is given as its file and its options, and they have to store the same."""
+    logs = [b.path("everyday-ours"), b.path("everyday-theirs")]
     times: list[list[float]] = [[], []]
     for _ in range(b.rounds):
-        for log, command, into in zip(logs, commands, times, strict=True):
+        for log, arguments, into in zip(logs, (ours, theirs), times, strict=True):
             shutil.rmtree(log, ignore_errors=True)
-            into.append(timed(command, os.devnull)[CPU] * 1000)
+            into.append(timed(["env", f"TZ={ZONE}", *append_command(b, log, *arguments)], os.devnull)[CPU] * 1000)
     if len({subprocess.check_output([b.prog("sc-log"), "read", log]) for log in logs}) != 1:
-        sys.exit("bench: --wrap stored other rows")
-    record("append --wrap, CPU ms", "ms", *times, "the same rows as JSON", 2, "less")
+        sys.exit(f"bench: append {shlex.join(ours[1:])} stored other rows")
+    return times
+
+
+def bench_appends(b: Any, record: Report) -> None:
+    rng = random.Random(1)
+    moments = [FIRST_MOMENT + timedelta(milliseconds=100 * i) for i in scaled(1_000_000)]
+    lines = [request(rng, moment) for moment in moments]
+    text = write_lines(b.path("lines"), lines)
+    objects = write_lines(b.path("objects"), (json.dumps({"$text": line}, separators=(",", ":")) for line in lines))
+    record("append --wrap, CPU ms", "ms", *compare_appends(b, [text, "--wrap"], [objects]), "the same rows as JSON", 2, "less")
+    times = compare_appends(b, [text, "--wrap", "--time-from", ACCESS_TIME], [text, "--wrap"])
+    record("import of an access log, CPU ms", "ms", *times, "append --wrap", 4, "less")
+    rows = ({"time": f"{moment:%F %T.%f}", "request": line} for moment, line in zip(moments, lines, strict=True))
+    objects = write_lines(b.path("objects"), (json.dumps(row, separators=(",", ":")) for row in rows))
+    times = compare_appends(b, [objects, "--time-from", LOCAL_TIME], [objects])
+    record("import of local times, CPU ms", "ms", *times, "a plain append", 5, "less")
 
 
 def bench_everyday(b: Any, record: Report, missing: Report) -> None:
     bench_string_search(b, record, missing)
     bench_filters(b, record, missing)
-    bench_wrap(b, record)
+    bench_appends(b, record)
