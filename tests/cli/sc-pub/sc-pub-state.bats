@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # A --state file that does not match the stream is refused by name and left unchanged.
-# shellcheck disable=SC2154 # bats and common.bash set the variables
+# shellcheck disable=SC2016,SC2154 # $text is a key; bats and common.bash set the variables
 
 load ../../lib/common
 
@@ -101,6 +101,14 @@ stored() { curl -fsS "$base/b" | jq -c .; }
 	[[ $output == *'found row 1 instead of 4'*'supply the same input'* ]]
 	pairs 4 6
 	[[ $(stored) == '[4,5,6]' ]]
+}
+
+@test "a text that begins with an empty row can be published again" {
+	printf '[%d,{"$text":"%s"}]\n' 1 '' 2 a >rows
+	sc-pub -q --create text/plain -P a --state a.state "$base/b" <rows
+	echo '[3,{"$text":"b"}]' >>rows
+	sc-pub -q -P a --state a.state "$base/b" <rows
+	[[ $(curl -fsS "$base/b") == ab ]]
 }
 
 @test "a state file without the first number refuses no earlier row, in any later run" {
