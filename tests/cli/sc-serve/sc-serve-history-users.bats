@@ -53,3 +53,12 @@ outsider_gets_no_archived_row() {
 	run_server --replay-archive
 	[[ $("${outsider[@]}" "${sub[@]}" --from earliest) == $'archived\nlocal' ]]
 }
+
+@test "on a public address, the archive goes only to the clients of a Unix socket" {
+	ready server unshare --net sh -c 'ip link set lo up && exec "$@"' sh "${serving[@]}" sc-serve -l 0.0.0.0:0 -l unix:socket t
+	sub=(nsenter --net --target "$pid" "${owner[@]}" timeout "$SC_WAIT_S" sc-sub "ws://127.0.0.1:$port/t" -q --until-end --raw)
+	run -79 "${sub[@]}" --from earliest
+	[[ $("${sub[@]}" --from 2) == local ]]
+	start events "${owner[@]}" curl -sN --unix-socket socket -H 'Accept: text/event-stream' 'http://localhost/t?offset=0'
+	wait_for has events.out '[1,"archived"]'
+}
