@@ -250,7 +250,7 @@ TEST(nor_does_it_outdate_the_index)
 {
 	make_log();
 	CHECK_OK(sc_log_open(twin_path, SC_LOG_APPEND, &subject, &err), &err);
-	CHECK_OK(append_n(subject, LAST + 1, 1, NULL), &err);
+	CHECK_OK(append_next(subject), &err);
 	sc_log_close(subject);
 	copy_file(file_in(twin_path, 1001), file_of(1001));
 	forge_digit(file_of(1001), "[1101,");

@@ -42,7 +42,7 @@ TEST(a_new_log_and_its_parents)
 TEST(a_commit_before_it_is_published)
 {
 	begin();
-	RECORD(append_n(subject, LAST + 1, 1, NULL), &err);
+	RECORD(append_next(subject), &err);
 	CHECK_CALLS("write *.journal", "sync *.journal", "write */index.state");
 	end();
 }
@@ -52,7 +52,7 @@ TEST(the_erasure_of_a_failed_commit)
 	begin();
 	calls.count = 0;
 	calls.failing = "sync *.journal";
-	CHECK_INT(append_n(subject, LAST + 1, 1, NULL), SC_E_IO);
+	CHECK_INT(append_next(subject), SC_E_IO);
 	CHECK_CALLS("sync *1001.journal", "write *1001.journal", "sync *1001.journal");
 	end();
 }

@@ -47,6 +47,18 @@ static inline void add_rows(struct sc_log *log, uint64_t first, uint64_t last, u
 	}
 }
 
+/* Row LAST + 1, with a time of the same period. With the clock's, it would begin a new journal. */
+static inline int append_next(struct sc_log *log)
+{
+	static const char text[] = "{\"n\":1101}";
+	const uint32_t len = sizeof(text) - 1;
+	const int64_t time_us = LAST + 1;
+	const struct sc_log_rows rows = { .text = { text, len }, .lens = &len, .times_us = &time_us, .count = 1 };
+	struct sc_log_commit commit;
+
+	return sc_log_append(log, &rows, &commit, &err);
+}
+
 static inline int seal_with(struct sc_log *log, const struct sc_seal_options *o)
 {
 	struct sc_seal *seal = NULL;
