@@ -133,9 +133,9 @@ static void check_cached(const char *program, const char *row, const char *want)
 	sc_jq_free(jq);
 }
 
-TEST(the_template_of_an_array_is_cached)
+TEST(a_template_that_needs_libjq_is_cached)
 {
-	check_cached("[.type] | \"\\(.)\"", "{\"type\":\"match\"}", "\"[\\\"match\\\"]\"\n");
+	check_cached(".city | \"in \\(.)\"", "{\"city\":\"K\\u00f6ln\"}", "\"in Köln\"\n");
 }
 
 /* No earlier value has needed scratch memory. */
