@@ -115,6 +115,15 @@ heartbeats() { seq "$1" | sed 's/.*/{"m":"hb"}/'; }
 	[[ $(stored t) == 'a@1000 b@1001 ticker@1001 ticker@1001 c@30000000 ticker@30000000 d@30000001' ]]
 }
 
+@test "such tickers are new even if the previous file began with the same ones" {
+	words hello ticker@1 a@500 b@1000 | import t
+	words hello ticker@1 c@30000000 d@30000001 >day2
+	for _ in first second; do
+		import --in-order t <day2
+		[[ $(stored t) == 'hello@1 ticker@1 a@500 b@1000 hello@1000 ticker@1000 c@30000000 d@30000001' ]]
+	done
+}
+
 @test "--in-order names itself for a file that begins with a ticker which the log has" {
 	words ticker@1 a@500 b@1000 | import t
 	run -65 import t < <(words ticker@1 c@1001)
