@@ -14,11 +14,13 @@ def times_of(rows):
 
 
 def may_be_stored_again(feed, stored, sent):
-    """It repeats a single row of the log's last minute, or rows of its latest time, as if two files met between equal lines."""
+    """It repeats a single row of the log's last minute, undated rows, or rows of its latest time, as if two files met between equal lines."""
     repeated = feed[sent.start : min(stored, sent.stop)]
     if not repeated:
         return False
-    age_ms = max((max(times_of(feed[:stored])) - time_ms for time_ms in times_of(repeated)), default=0)
+    if not times_of(repeated):
+        return True
+    age_ms = max(times_of(feed[:stored])) - min(times_of(repeated))
     return age_ms <= 60_000 if len(repeated) == 1 else age_ms == 0 and repeated[0] in repeated[1:]
 
 
