@@ -201,6 +201,28 @@ TEST(stalled)
 	end();
 }
 
+/* The first feeds take every slot and keep it, because nobody consumes their rows. */
+TEST(full_pool_delays_no_other_archive)
+{
+	static struct eater e[SC_FEED_READERS + 1];
+	struct eater *const other = &e[SC_FEED_READERS];
+	uint64_t rings;
+
+	begin_with(1);
+	for (size_t i = 0; i < SC_FEED_READERS; i++)
+		start(&e[i], web_url, 0);
+	start(other, log_url, 0);
+	for (eat(other); other->rc == SC_FEED_NONE; eat(other)) {
+		await_bell();
+		CHECK(read(bell, &rings, sizeof(rings)) > 0);
+	}
+	CHECK_INT(other->rc, SC_FEED_END);
+	CHECK_INT(other->next, ROWS + 1);
+	for (size_t i = 0; i <= SC_FEED_READERS; i++)
+		sc_feed_close(e[i].feed);
+	end();
+}
+
 /* An archive that cannot be opened is asked once for all who wait for it. */
 TAGGED_TEST(unreachable_archive, "long, asan:release")
 {
