@@ -47,6 +47,10 @@ int sc_subscription_check_complete(struct subscription *s, struct sc_err *err)
 			&why, SC_E_UNAVAILABLE, "cannot complete the scan for --latest",
 			"the server went quiet or closed the stream before the last existing row");
 		sc_err_next(&why, "retry, and raise or omit any --until-idle");
+	} else if (s->pipe.was_idle && sc_session_row_due(s->session)) {
+		sc_err_set(&why, SC_E_UNAVAILABLE, "cannot complete the replay",
+			   "the server went quiet before the last existing row");
+		sc_err_next(&why, "retry, and raise or omit --until-idle");
 	} else if (s->outages) {
 		sc_err_set(
 			&why, SC_E_PARTIAL, "rows may be missing",

@@ -119,3 +119,13 @@ sub() { timeout "$SC_WAIT_S" sc-sub "$stream" --retry-wait 10ms "$@"; }
 	scripted text "${replay%?},\"sc_last\":9}" text '[1,1]'
 	run -69 sub --offset 1 --until-end --idle 6s --retry 0
 }
+
+@test "--until-idle fails before a row that the server has promised, and succeeds after it" {
+	local promise="${replay%?},\"sc_last\":2}"
+
+	scripted text "$promise" text '[1,1]' next text "$promise" text '[2,2]'
+	run -69 --separate-stderr sub --cursor c --start 1 --until-idle 2s
+	[[ $output == '[1,1]' && $stderr == *'cannot complete the replay'*'retry'* ]]
+	run -0 --separate-stderr sub --cursor c --start 1 --until-idle 2s
+	[[ $output == '[2,2]' ]]
+}
