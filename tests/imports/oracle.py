@@ -14,7 +14,7 @@ def times_of(rows):
 
 
 def may_be_stored_again(feed, stored, sent):
-    """It repeats a single row of the log's last minute, undated rows, or rows of its latest time, as if two files met between equal lines."""
+    """Files may meet between equal lines. It repeats one row of the last minute, undated rows, or rows of the latest time."""
     repeated = feed[sent.start : min(stored, sent.stop)]
     if not repeated:
         return False
