@@ -1,5 +1,5 @@
 /*
- * cast/wire/lines.h: the blocks of a replay, as a client reads them.
+ * cast/wire/lines.h: the blocks of a replay or a live burst, as a client reads them.
  *
  * Owns      a decoder's buffer, of at most SC_LINES_MAX, until sc_lines_done.
  * Units     sizes in bytes; offsets count rows from 1.

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# A replay in blocks gives the bytes of a replay in frames, which a client with another User-Agent gets.
+# Blocks, in a replay and among live rows, give the bytes of frames, which a client with another User-Agent gets.
 # shellcheck disable=SC2154,SC2016 # common.bash sets port and url; commands are for another shell
 
 load ../../lib/common
@@ -250,4 +250,125 @@ bytes_sent() { # COMMAND...: nearly all of them go to libwebsockets
 		sc-sub "$url/t" --cursor cursor --until-end >>got
 		cmp got want
 	done
+}
+
+# follow_both [OPTION...]: the subscribers "blocks" and "frames", once they have the row 1 of t and so are live.
+follow_both() {
+	start blocks sc-sub "$url/t" -q --start earliest -c blocks.cursor --retry-wait 100ms "$@"
+	start frames sc-sub "$url/t" -q --start earliest -c frames.cursor --retry-wait 100ms --user-agent other "$@"
+	echo '"first"' | sc-log append -q t
+	wait_for lines blocks.out 1
+	wait_for lines frames.out 1
+}
+
+# both_got_all [OPTION...]: each has printed what a replay in frames prints.
+both_got_all() {
+	local name
+
+	sc-sub "$url/t" -q --from 1 --until-end --user-agent other "$@" >want
+	for name in blocks frames; do
+		wait_for cmp "$name.out" want
+		stop "$name"
+	done
+	[[ $(head -n 1 blocks.cursor) == "$(head -n 1 frames.cursor)" ]]
+}
+
+@test "live rows are the same bytes with and without blocks" {
+	sc-log create t
+	serve server t
+	follow_both
+	rows 6 2 3000 >in
+	printf '[4000,"%0300000d"]\n' 0 >>in
+	rows 7 4001 9000 >>in
+	sc-log append -q --mirror --sparse t <in
+	both_got_all
+	grep -q ufffd want
+	(($(wc -l <want) < 8000)) # there are gaps
+}
+
+@test "live rows are the same bytes although the server is killed among them" {
+	sc-log create t
+	serve server t
+	follow_both
+	for round in 1 2 3; do
+		rows "$round" $((round * 20000)) $((round * 20000 + 15000)) >append.in
+		start append sc-log append -q --mirror --sparse t
+		wait_for has blocks.out "[$((round * 20000)),"
+		stop server KILL
+		await append
+		((ended == 0))
+		ready server sc-serve t --listen "127.0.0.1:$port"
+		sc-sub "$url/t" -q --from 1 --until-end >want
+		wait_for cmp blocks.out want # it is live again
+	done
+	both_got_all
+}
+
+@test "an outage keeps its place inside a live block" {
+	sc-log create t
+	serve server t
+	follow_both --outages
+	PYTHONPATH=$SC_TESTS/books python3 -B -c 'import sys, recorders
+for offset in (2, 50, 101):
+    sys.stdout.buffer.write(recorders.outage_line("disconnect", 10 * offset, 10 * offset + 1, offset))' >t/outages.jsonl
+	seq 2 101 >in
+	sc-log append -q t <in
+	both_got_all --outages
+	[[ $(grep -A 1 sc_outage want | grep '^\[' | xargs) == '[2,2] [50,50] [101,101]' ]]
+}
+
+@test "a live burst is one block for a client that offers blocks, which gets no end mark" {
+	local offer=(--user-agent 'sc/0 blocks/1') mark=(--header 'Sec-WebSocket-Protocol: streamcast.control.1') name
+
+	sc-log create t
+	serve server t
+	start plain sc-capture -q "$url/t" --count 101
+	start mark sc-capture -q "$url/t" --count 102 --subprotocol streamcast.control.1
+	start blocks sc-capture -q "$url/t" --count 2 --binary base64 "${offer[@]}"
+	start both sc-capture -q "$url/t" --count 2 --binary base64 "${offer[@]}" "${mark[@]}"
+	wait_for stream '.subscribers == 4'
+	seq 100 >in
+	sc-log append -q t <in
+	for name in plain mark blocks both; do
+		await "$name"
+		((ended == 0))
+	done
+	sc-log read t >want
+	sed 1d plain.out | cmp - want
+	sed 1d mark.out | cmp - <(echo '{"control":"replay_end","end_offset":1}' && cat want)
+	for name in blocks both; do
+		sed 1d "$name.out" | jq -r '.. | strings' | base64 -d | tail -c +11 | cmp - want
+	done
+}
+
+# stall_live SERVER_OPTION...: "sub" is live, and then reads none of 20 MB, more than its socket holds. Sets output.
+stall_live() {
+	sc-log create t
+	serve server t --ring 64M "$@"
+	mkfifo rows
+	exec {output}<>rows
+	start sub bash -c 'exec sc-sub "$1" --from 1 --read-ahead 0 >rows' - "$url/t"
+	echo 1 | sc-log append -q t
+	head -n 1 <&"$output" >got
+	seq -f '"%01000.0f"' 20000 | sc-log append -q t
+}
+
+@test "a subscriber that stalls in a live block delays no other, and then gets every row" {
+	local output
+
+	stall_live
+	sc-sub "$url/t" --from 1 --until-end >want
+	stream '.subscribers > 0 and .messages_out < 2 * 20001'
+	timeout 60 head -c $(($(wc -c <want) - $(wc -c <got))) <&"$output" >>got
+	cmp got want
+	stream '.dropped_slow == 0'
+}
+
+@test "a subscriber that stalls in a live block is dropped beyond --max-backlog" {
+	local output
+
+	stall_live --max-backlog 25000
+	seq 30000 | sc-log append -q t
+	wait_for stream '.dropped_slow == 1'
+	stop sub KILL
 }
