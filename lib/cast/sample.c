@@ -80,11 +80,11 @@ int sc_sample_rows(struct sc_stream *stream, uint64_t after, sc_sample_row_fn *e
 		   struct sc_err *err)
 {
 	struct sample sample = { after, each, arg };
-	uint64_t received = stream->stats.messages_in;
+	uint64_t held = sc_ring_head(stream->ring)->number - sc_ring_tail(stream->ring)->number;
 	int rc = 0;
 
-	if (stream->log && received < SC_SAMPLE_ROWS)
-		rc = sample_log(stream, SC_SAMPLE_ROWS - received, &sample, err);
+	if (stream->log && held < SC_SAMPLE_ROWS)
+		rc = sample_log(stream, SC_SAMPLE_ROWS - held, &sample, err);
 	sample_ring(stream, &sample);
 	return rc;
 }
