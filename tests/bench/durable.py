@@ -14,14 +14,16 @@ from peer_programs import why_missing
 Report = Callable[..., None]
 Create = Callable[[], Stream]
 
-PARTS = ("publish", "latency", "stored")
+PARTS = ("publish", "live", "latency", "stored")
 PEER_NAMES = ("Redis", "JetStream", "Kafka")
 OWN, MINIMAL = "sc", "sc, minimal client"  # the sides that are not peers; the targets are for OWN
-TARGETS = {1: 0.95, 100: 1.8, 10_000: 1.2}  # by rows in flight
+BULK = 10_000  # rows in flight
+TARGETS = {1: 0.95, 100: 1.8, BULK: 1.2}  # by rows in flight
+LIVE_TARGET = 2
 TRIAL_S = 0.8
 ROUND_S = 1.5
 WARM_REPLAY_S = 2
-WARM_UP = {1: 12_000, 100: 300_000, 10_000: 9_000_000}  # rows for the JVMs, by rows in flight
+WARM_UP = {1: 12_000, 100: 300_000, BULK: 9_000_000}  # rows for the JVMs, by rows in flight
 COMPRESSION = {"Redis": "rewritten with LZF", "JetStream": "S2", "Kafka": "zstd"}
 
 
@@ -35,25 +37,25 @@ def holding(create: Create, rows: int | None = None) -> Iterator[Stream]:
             sys.exit(f"bench: {type(stream).__name__} acknowledged {rows} rows but stored {stored}")
 
 
-def publish_rate(create: Create, rows: int, in_flight: int, setting: Setting) -> float:
+def publish_rate(create: Create, rows: int, in_flight: int, setting: Setting, live: bool) -> float:
     with holding(create, rows) as stream:
-        return rows / stream.publish(rows, in_flight, setting)
+        return rows / stream.publish(rows, in_flight, setting, live)
 
 
 def rows_for(rate: float, seconds: float, in_flight: int) -> int:
     return max(int(rate * seconds), 2 * in_flight, 200)
 
 
-def fastest(create: Create, in_flight: int) -> tuple[float, Setting]:
+def fastest(create: Create, in_flight: int, live: bool) -> tuple[float, Setting]:
     """The best rate in short trials, and its setting."""
     with closing(create()) as stream:
         settings = stream.settings(in_flight)
     rows = rows_for(0, 0, in_flight)
-    rate = publish_rate(create, rows, in_flight, settings[0])
+    rate = publish_rate(create, rows, in_flight, settings[0], live)
     while rows / rate < TRIAL_S / 2:
         rows = rows_for(rate, TRIAL_S, in_flight)
-        rate = publish_rate(create, rows, in_flight, settings[0])
-    return max([(rate, settings[0]), *((publish_rate(create, rows, in_flight, other), other) for other in settings[1:])])
+        rate = publish_rate(create, rows, in_flight, settings[0], live)
+    return max([(rate, settings[0]), *((publish_rate(create, rows, in_flight, other, live), other) for other in settings[1:])])
 
 
 def compare(record: Report, what: str, unit: str, got: dict[str, list[float]], better: str, target: float | None = None) -> None:
@@ -65,15 +67,26 @@ def compare(record: Report, what: str, unit: str, got: dict[str, list[float]], b
         record(what + ", minimal client", unit, got[MINIMAL], got[peers[0]], peers[0], None, better)
 
 
+def publish_rates(rounds: int, sides: dict[str, Create], in_flight: int, live: bool) -> dict[str, list[float]]:
+    """The rate of each side in each round, with its fastest setting."""
+    best = {name: fastest(create, in_flight, live) for name, create in sides.items()}
+    print("(" + "; ".join(" ".join([name, *setting]) for name, (_, setting) in best.items()) + ")")
+    got: dict[str, list[float]] = {name: [] for name in sides}
+    for _ in range(rounds):
+        for name, (rate, setting) in best.items():
+            got[name].append(publish_rate(sides[name], rows_for(rate, ROUND_S, in_flight), in_flight, setting, live))
+    return got
+
+
 def bench_publish(rounds: int, record: Report, sides: dict[str, Create]) -> None:
     for in_flight, target in TARGETS.items():
-        best = {name: fastest(create, in_flight) for name, create in sides.items()}
-        print("(" + "; ".join(" ".join([name, *setting]) for name, (_, setting) in best.items()) + ")")
-        got: dict[str, list[float]] = {name: [] for name in sides}
-        for _ in range(rounds):
-            for name, (rate, setting) in best.items():
-                got[name].append(publish_rate(sides[name], rows_for(rate, ROUND_S, in_flight), in_flight, setting))
+        got = publish_rates(rounds, sides, in_flight, live=False)
         compare(record, f"acknowledged rows/s, {in_flight:,} in flight", "rows/s", got, "more", target)
+
+
+def bench_live(rounds: int, record: Report, sides: dict[str, Create]) -> None:
+    got = publish_rates(rounds, sides, BULK, live=True)
+    compare(record, f"rows/s to a live subscriber, {BULK:,} in flight", "rows/s", got, "more", LIVE_TARGET)
 
 
 def latency(create: Create) -> list[float]:
@@ -110,13 +123,15 @@ def bench_stored(rounds: int, record: Report, sides: dict[str, Create], compress
 
 def warm_up(create: Create, parts: list[str]) -> None:
     for in_flight, rows in WARM_UP.items():
-        if parts == ["stored"] and rows < Kafka.replay_rows:
+        if in_flight != BULK and "publish" not in parts and "latency" not in parts:
             continue
         with closing(create()) as stream:
             for setting in (settings := stream.settings(in_flight)):
                 stream.publish(rows // len(settings), in_flight, setting)
             for _ in range(3 if rows >= Kafka.replay_rows else 0):
                 stream.replay()
+    if "live" in parts:
+        fastest(create, BULK, live=True)
     if "latency" in parts:
         latency(create)
 
@@ -144,6 +159,8 @@ def bench_durable(b: Any, record: Report, missing: Report) -> None:
             return
         if "publish" in b.durable_parts:
             bench_publish(b.rounds, record, sides)
+        if "live" in b.durable_parts:
+            bench_live(b.rounds, record, sides)
         if "latency" in b.durable_parts:
             bench_latency(b.rounds, record, sides)
         if "stored" in b.durable_parts:

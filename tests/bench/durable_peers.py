@@ -10,6 +10,9 @@ import sys
 import tempfile
 import time
 from abc import ABC, abstractmethod
+from collections.abc import Callable, Iterator
+from contextlib import closing, contextmanager, nullcontext
+from http.client import HTTPConnection
 from pathlib import Path
 from typing import Any
 
@@ -18,6 +21,7 @@ from peer_programs import PEERS, free_port, unpacked, wait_for
 Setting = tuple[str, ...]
 
 SAMPLE_ROWS = 1_000_000  # Kafka's client holds these in memory, and repeats them
+SUBSCRIBE_S = 20
 LATENCY_RATE = 500
 LATENCY_ROWS = 4 * LATENCY_RATE  # the first second is not counted
 
@@ -49,17 +53,28 @@ def windows(in_flight: int, counts: tuple[int, ...] = (1, 2, 5)) -> list[Setting
     return [(f"window={window}", f"batch={in_flight // window}") for window in counts if window <= in_flight]
 
 
-def run_all(b: Any, commands: list[list[str]]) -> tuple[float, list[bytes]]:
-    """The seconds until all commands have ended, and their outputs."""
-    began = time.perf_counter()
-    children = [b.spawn(command, stdout=subprocess.PIPE) for command in commands]
-    outputs = [child.communicate()[0] for child in children]
-    seconds = time.perf_counter() - began
-    for child, output in zip(children, outputs, strict=True):
-        b.stop(child)
-        if child.returncode:
-            sys.exit(f"bench: {shlex.join(child.args)} exited with status {child.returncode}: {output.decode()}")
-    return seconds, outputs
+def finish(b: Any, child: Any) -> bytes:
+    """Waits for a child that must succeed, and returns its output if that is a pipe."""
+    output = child.communicate()[0] or b""
+    b.stop(child)
+    if child.returncode:
+        sys.exit(f"bench: {shlex.join(child.args)} exited with status {child.returncode}: {output.decode()}")
+    return output
+
+
+def wait_until_subscribed(child: Any, is_subscribed: Callable[[], bool]) -> None:
+    deadline = time.monotonic() + SUBSCRIBE_S
+    while not is_subscribed():
+        if child.poll() is not None or time.monotonic() > deadline:
+            sys.exit(f"bench: {shlex.join(child.args)} did not subscribe")
+        time.sleep(0.005)
+
+
+def check_received(got: Any, rows: int) -> None:
+    """GOT is fanbench's result. With --pub, it has two reasons to stop at the last row, and reports the first that it notices."""
+    received_all = got["end"] == "msgs" or (got["end"] == "published" and got["published"] == rows)
+    if not received_all or "error" in got or got.get("pub_status"):
+        sys.exit(f"bench: a subscriber did not receive {rows} rows: {got}")
 
 
 class Stream(ABC):
@@ -73,8 +88,8 @@ class Stream(ABC):
         """The client settings worth trying, none of which exceeds IN_FLIGHT unacknowledged rows."""
 
     @abstractmethod
-    def publish(self, rows: int, in_flight: int, setting: Setting) -> float:
-        """The seconds until every row is acknowledged."""
+    def publish(self, rows: int, in_flight: int, setting: Setting, live: bool = False) -> float:
+        """The seconds until every row is acknowledged and, if LIVE, received by a subscriber that was waiting for the first."""
 
     @abstractmethod
     def load(self, compressed: bool) -> None:
@@ -124,24 +139,43 @@ class Served(Stream):
     def settings(self, in_flight: int) -> list[Setting]:
         return [("connections=1",)]
 
-    def publish(self, rows: int, in_flight: int, setting: Setting) -> float:
+    def publish(self, rows: int, in_flight: int, setting: Setting, live: bool = False) -> float:
         count = int(setting[0].removeprefix("connections="))
         return self.acknowledge(rows, [self.publisher(ticks(self.b, (rows + i) // count, i + 1), in_flight // count)
-                                       for i in range(count)])
+                                       for i in range(count)], live)
 
-    def acknowledge(self, rows: int, publishers: list[list[str]]) -> float:
-        """The seconds that these pubbench commands take to have ROWS rows acknowledged."""
-        seconds, outputs = run_all(self.b, publishers)
+    @contextmanager
+    def subscribed(self, rows: int) -> Iterator[None]:
+        """Begins once a subscriber waits for the first row, and ends once it has received ROWS rows."""
+        ready = Path(self.dir, "subscribed")
+        child = self.b.spawn([self.b.tool("fanbench"), "--port", str(self.port), "--path", self.path, "--quiet",
+                              "--ready-file", str(ready), *self.receiving(rows)], stdout=subprocess.PIPE)
+        wait_until_subscribed(child, ready.exists)
+        yield
+        check_received(json.loads(finish(self.b, child)), rows)
+
+    def run(self, rows: int, publishers: list[list[str]], live: bool) -> tuple[float, list[bytes]]:
+        """The seconds of `publish` for these commands, and their outputs."""
+        with self.subscribed(rows) if live else nullcontext():
+            began = time.perf_counter()
+            children = [self.b.spawn(command, stdout=subprocess.PIPE) for command in publishers]
+            outputs = [finish(self.b, child) for child in children]
+        return time.perf_counter() - began, outputs
+
+    def acknowledge(self, rows: int, publishers: list[list[str]], live: bool) -> float:
+        """The seconds of `publish` for these pubbench commands."""
+        seconds, outputs = self.run(rows, publishers, live)
         if (acknowledged := sum(json.loads(output)["acked"] for output in outputs)) != rows:
             sys.exit(f"bench: {acknowledged} of {rows} rows were acknowledged")
         return seconds
 
+    def receiving(self, rows: int) -> list[str]:
+        """The options with which fanbench reads the first ROWS rows."""
+        return ["--msgs", str(rows), "--idle", "20", *self.fan_options]
+
     def subscribe(self, rows: int, *options: str) -> Any:
-        got = self.b.fan(self.port, self.path, "--msgs", str(rows), "--idle", "20", *self.fan_options, *options)
-        # With --pub, fanbench has two reasons to stop at the last row, and reports the one that it notices first.
-        received_all = got["end"] == "msgs" or (got["end"] == "published" and got["published"] == rows)
-        if not received_all or "error" in got or got.get("pub_status"):
-            sys.exit(f"bench: a subscriber did not receive {rows} rows: {got}")
+        got = self.b.fan(self.port, self.path, *self.receiving(rows), *options)
+        check_received(got, rows)
         return got
 
     def latency(self) -> list[float]:
@@ -176,9 +210,9 @@ class ScMinimal(Served):
     def settings(self, in_flight: int) -> list[Setting]:
         return windows(in_flight, (1, 2, 5, 10))
 
-    def publish(self, rows: int, in_flight: int, setting: Setting) -> float:
+    def publish(self, rows: int, in_flight: int, setting: Setting, live: bool = False) -> float:
         batch = setting[1].removeprefix("batch=")
-        return self.acknowledge(rows, [[*self.publisher(ticks(self.b, rows), in_flight), "--frame-rows", batch]])
+        return self.acknowledge(rows, [[*self.publisher(ticks(self.b, rows), in_flight), "--frame-rows", batch]], live)
 
     def load(self, compressed: bool) -> None:
         self.publish(self.replay_rows, 10_000, ("window=5", "batch=2000"))
@@ -202,24 +236,36 @@ class Sc(ScMinimal):
     def publisher(self, source: list[str], in_flight: int) -> list[str]:
         return ["sh", "-c", f"{shlex.join(source)} --json /dev/null | {self.pub_command()}"]
 
-    def publish(self, rows: int, in_flight: int, setting: Setting) -> float:
+    def publish(self, rows: int, in_flight: int, setting: Setting, live: bool = False) -> float:
         """The rows are generated beforehand, as they are for Kafka."""
         with tempfile.NamedTemporaryFile(dir=self.b.dir) as file:
             subprocess.run([*ticks(self.b, rows), "--json", "/dev/null"], stdout=file, check=True)
             os.fsync(file.fileno())
             command = self.pub_command(*("--" + option for option in setting))
-            return run_all(self.b, [["sh", "-c", f"exec {command} <{shlex.quote(file.name)}"]])[0]
+            return self.run(rows, [["sh", "-c", f"exec {command} <{shlex.quote(file.name)}"]], live)[0]
 
-    def subscriber(self) -> list[str]:
-        return sub_command(self.b, f"ws://127.0.0.1:{self.port}/bench", self.replay_rows)
+    def subscriber(self, rows: int) -> list[str]:
+        return sub_command(self.b, f"ws://127.0.0.1:{self.port}/bench", rows)
+
+    def has_subscriber(self) -> bool:
+        with closing(HTTPConnection("127.0.0.1", self.port, timeout=SUBSCRIBE_S)) as connection:
+            connection.request("GET", "/stats")
+            return bool(json.load(connection.getresponse())["streams"][0]["subscribers"])
+
+    @contextmanager
+    def subscribed(self, rows: int) -> Iterator[None]:
+        child = self.b.spawn(self.subscriber(rows), stdout=subprocess.DEVNULL)
+        wait_until_subscribed(child, self.has_subscriber)
+        yield
+        finish(self.b, child)
 
     def load(self, compressed: bool) -> None:
         super().load(compressed)
-        if (printed := count_lines(self.subscriber())) != self.replay_rows:
+        if (printed := count_lines(self.subscriber(self.replay_rows))) != self.replay_rows:
             sys.exit(f"bench: sc-sub printed {printed} of {self.replay_rows} rows")
 
     def replay(self) -> float:
-        return self.replay_rows / wall_seconds(self.subscriber())
+        return self.replay_rows / wall_seconds(self.subscriber(self.replay_rows))
 
 
 class Redis(Served):
@@ -354,8 +400,8 @@ class Kafka(Stream):
         return [(*setting, f"compression={codec}") for setting in windows(in_flight)
                 for codec in (("none", "lz4") if in_flight > 100 else ("none",))]
 
-    def publish(self, rows: int, in_flight: int, setting: Setting) -> float:
-        return self.node.ask("publish", self.topic, rows, *(option.split("=")[1] for option in setting))[0]
+    def publish(self, rows: int, in_flight: int, setting: Setting, live: bool = False) -> float:
+        return self.node.ask("live" if live else "publish", self.topic, rows, *(option.split("=")[1] for option in setting))[0]
 
     def load(self, compressed: bool) -> None:
         self.publish(self.replay_rows, 10_000, ("window=5", "batch=2000", "compression=" + ("zstd" if compressed else "none")))

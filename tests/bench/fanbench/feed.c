@@ -310,7 +310,7 @@ void x_request(struct conn *c)
 	int n;
 	if (!strcmp(xcmd, "xread"))
 		n = snprintf(b, sizeof b, "XREAD COUNT %" PRIu64 " %sSTREAMS %s %s\r\n", xcount,
-			     latency ? "BLOCK 0 " : "", subject, c->xid[0] ? c->xid : "0");
+			     want_msgs ? "BLOCK 0 " : "", subject, c->xid[0] ? c->xid : "0");
 	else if (!strcmp(xcmd, "xrange")) {
 		snprintf(id, sizeof id, c->xid[0] ? "(%s" : "-", c->xid);
 		n = snprintf(b, sizeof b, "XRANGE %s %s + COUNT %" PRIu64 "\r\n", subject, id,

@@ -123,6 +123,18 @@ public class KafkaClient implements AutoCloseable {
         return (System.nanoTime() - began) / 1e9;
     }
 
+    /** As publish, but until a subscriber with its own connection and thread has received all rows too. */
+    double publishLive(int count, int window, int batch, String codec) throws Exception {
+        try (var client = new KafkaClient(topic)) {
+            var subscriber = new FutureTask<>(() -> client.replay(count));
+            new Thread(subscriber).start();
+            long began = System.nanoTime();
+            publish(count, window, batch, codec);
+            subscriber.get();
+            return (System.nanoTime() - began) / 1e9;
+        }
+    }
+
     /** The p50 and p99 in microseconds, without the first second. Rows that fall due during a request form the next batch. */
     String latency(int count, int rate) throws Exception {
         long[] made = new long[count], took = new long[count];
@@ -182,6 +194,8 @@ public class KafkaClient implements AutoCloseable {
             return stored(admin);
         case "publish":
             return publish(Integer.parseInt(words[2]), Integer.parseInt(words[3]), Integer.parseInt(words[4]), words[5]);
+        case "live":
+            return publishLive(Integer.parseInt(words[2]), Integer.parseInt(words[3]), Integer.parseInt(words[4]), words[5]);
         case "latency":
             return latency(Integer.parseInt(words[2]), Integer.parseInt(words[3]));
         case "replay":
