@@ -341,34 +341,30 @@ for offset in (2, 50, 101):
 	done
 }
 
-# stall_live SERVER_OPTION...: "sub" is live, and then reads none of 20 MB, more than its socket holds. Sets output.
+# stall_live SERVER_OPTION...: "sub" is live, and then reads none of 10 MB, more than its socket holds.
+# It is suspended, because the kernel may enlarge the socket of one that reads at all to 32 MiB.
 stall_live() {
 	sc-log create t
-	serve server t --ring 64M "$@"
-	mkfifo rows
-	exec {output}<>rows
-	start sub bash -c 'exec sc-sub "$1" --from 1 --read-ahead 0 >rows' - "$url/t"
+	serve server t --ping none "$@"
+	start sub sc-sub "$url/t" --from 1
 	echo 1 | sc-log append -q t
-	head -n 1 <&"$output" >got
-	seq -f '"%01000.0f"' 20000 | sc-log append -q t
+	wait_for lines sub.out 1
+	stop sub STOP
+	seq -f '"%01000.0f"' 10000 | sc-log append -q t
 }
 
 @test "a subscriber that stalls in a live block delays no other, and then gets every row" {
-	local output
-
 	stall_live
 	sc-sub "$url/t" --from 1 --until-end >want
-	stream '.subscribers > 0 and .messages_out < 2 * 20001'
-	timeout 60 head -c $(($(wc -c <want) - $(wc -c <got))) <&"$output" >>got
-	cmp got want
+	stream '.messages_out < 2 * 10001'
+	stop sub CONT
+	wait_for cmp sub.out want
 	stream '.dropped_slow == 0'
 }
 
 @test "a subscriber that stalls in a live block is dropped beyond --max-backlog" {
-	local output
-
-	stall_live --max-backlog 25000
-	seq 30000 | sc-log append -q t
+	stall_live --max-backlog 12000
+	seq 15000 | sc-log append -q t
 	wait_for stream '.dropped_slow == 1'
 	stop sub KILL
 }
