@@ -149,7 +149,7 @@ static unsigned describe(struct sc_edit *e, size_t first, size_t end)
 	statement = sc_edit_prepare(e, &text);
 	for (idx_t i = 0; statement && i < sc_duckdb.prepared_statement_column_count(statement);
 	     i++) {
-		char *name = sc_duckdb.prepared_statement_column_name(statement, i);
+		char *name = sc_duckdb_prepared_name(statement, i);
 
 		columns |= name ? column_named(sc_span_str(name)) : 0;
 		sc_duckdb.free(name);
