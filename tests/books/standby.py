@@ -28,7 +28,7 @@ Run = collections.namedtuple("Run", "seed moment fault target mode counts rows")
 VENUES_WITH_CHECKSUMS = ("kraken", "okx")
 LIMITS = ("silent_everywhere", "silent_unpaired", "silent_numbered", "late_channel", "recurring", "left_to_sequence")
 PING_MS, OPENING_MS, MINUTE_MS = 20_000, 10_000, 60_000
-# Recording, seed, run and finding. tests/known-faults.md explains each, by its seed.
+# Recording, seed, run and finding. tests/known-faults.md or lesser-faults.md explains each, by its seed.
 KNOWN = {
     *(
         ("bitfinex", 38, f"ready {fault} active standby", f"{harm} despite a ready standby")

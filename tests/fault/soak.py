@@ -137,6 +137,8 @@ class Stream:
         files = tree(self.log)
         there = sum(files.values())
         self.largest = max(self.largest, there)
+        # A known fault: on an overloaded machine, a log can be a few MiB above this limit. The likely cause is the index, which grows
+        # with each commit while a reader is stalled in a transaction, and shrinks only when it is rebuilt.
         check(there <= held + 3 * unsettled + 2 * TARGET_MAX + MIB, self.name, "takes", there, "bytes, of which", unsettled,
               "are of rows that came since a seal went through:", files)
 

@@ -328,6 +328,7 @@ static void serve_many(void)
 		sc_close(&many[i].sockets[1]);
 	}
 	CHECK(descriptors(false) <= before + 600 + 3 * 6);
+	/* A known fault: with libwebsockets 5.0, an idle connection needs more, so this fails. */
 	CHECK(SC_SANITIZED || mallinfo2().uordblks - heap < SC_COUNT(many) * 3072);
 	for (size_t i = 0; i < SC_COUNT(many); i++) {
 		endpoint_feed(&many[i], HELLO, 100);
