@@ -4,6 +4,24 @@
  * Its callers report what they see, and it knows nothing of an outage's times. Zeroed, it is ready.
  *
  * Source    man/sc-capture.1, "Recorded, missed or unconfirmed".
+ *
+ * A resumed outage gets confirmed, and counts as recorded, if the next connection gives one of
+ * these signs:
+ *
+ * - It repeats the last stored row that has a cursor, before any new one. A row that may be a
+ *   greeting or a heartbeat does not count, nor does any if the program of --resume reads $cursor.
+ * - Its first new cursor or event id is the next integer, and neighboring rows do not share one, as
+ *   they would a time in seconds.
+ * - Every key of --sequence continues with its next number.
+ *
+ * The first two show only that the replay began in the right place. --sequence checks all of it,
+ * and a gap that it finds outweighs every sign.
+ *
+ * If only a command or a heartbeat can have sent the cursor, or an event id was sent without
+ * --resume, the period counts as missed unless there is such a sign. It is also missed if the
+ * connection ends at once, with messages but no cursor, unless they look like an empty poll. A
+ * connection that had a cursor and gave no row only prolongs the outage, so a later sign confirms
+ * all of it.
  */
 #ifndef SC_CAPTURE_BRIDGE_H
 #define SC_CAPTURE_BRIDGE_H

@@ -3,6 +3,11 @@
  *
  * A symbol that expires must not end the recording of the others. Replies come in any order, so a
  * refusal ends the capture only if the connection shows no acceptance for a while.
+ *
+ * The wait ends REPLIES_MS after both the refusal and the last opening message, or with the
+ * connection. A row shows an acceptance, and so does the result {sc_accepted: true}, with which a
+ * quiet symbol can count. If a rule can give that result, the first few rows do not count, since
+ * they may be greetings.
  */
 #include <stdio.h>
 

@@ -1,4 +1,14 @@
-/* work_ahead.c: see history/work_ahead.h. */
+/*
+ * work_ahead.c: see history/work_ahead.h.
+ *
+ * libjq is about ten times slower than the fast path, unless the values repeat. In a search of
+ * segments it therefore runs on all cores, for programs that sc_jq_is_pure accepts and inputs of up
+ * to SC_JQ_AHEAD_BYTES_MAX, unless ~/.jq exists. For journals and in sc-sub, it uses one core.
+ * --filter gets one more core for each THREAD_STEP_US that a replay lasts, and 1 MiB for the
+ * results of each frame.
+ *
+ * Because rows are tested ahead, a very slow one can delay earlier matches and the end of --count.
+ */
 #include "history/work_ahead.h"
 
 #include <stdatomic.h>

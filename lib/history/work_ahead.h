@@ -5,7 +5,6 @@
  * Errors    none. A row that would cause an error or a warning gets no verdict or note, so the reader
  *           runs the program itself, and reports in the order of the rows.
  * Safety    the threads of base/pool.h only read the structure.
- * Source    lib/thresholds.md, "Where libjq runs".
  */
 #ifndef SC_HISTORY_WORK_AHEAD_H
 #define SC_HISTORY_WORK_AHEAD_H

@@ -19,6 +19,7 @@
 
 #define SECOND_US INT64_C(1000000)
 #define DOUBT_US (300 * SECOND_US) /* how often a watcher reads files that it knows to be damaged */
+/* The longest that one round scrubs, in a watcher and in a single run. */
 #define WATCH_BUDGET_US (2 * SECOND_US)
 #define RUN_BUDGET_US (60 * SECOND_US)
 #define BUDGET_SHARE \

@@ -1,4 +1,9 @@
-/* archive_keep.c: what is not to be kept goes from the archive. */
+/*
+ * archive_keep.c: what is not to be kept goes from the archive.
+ *
+ * To apply an age limit, it reads up to 64 KiB of the oldest segment. Shipped rows that were never
+ * sealed expire together with a neighbouring segment, and not before the limit releases them.
+ */
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>

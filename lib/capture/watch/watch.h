@@ -7,6 +7,60 @@
  * Units     us. Outages are dated by the wall clock, and waits are by the monotonic one.
  * Errors    none: without memory, the standby fails.
  * Source    man/sc-capture.1, "STANDBY CONNECTION" and "OUTAGES". tests/unit/capture/watch simulates it.
+ *
+ * WHEN THE STANDBY IS READY
+ *
+ * The standby is ready once its messages pair up with those of the active connection, and it has
+ * had every kind of data. On a busy feed, that takes three seconds, or ten if some channels are
+ * quiet. A new subscription through --send-follow starts that period again.
+ *
+ * If the active connection ends sooner, there is an outage. A standby whose messages have paired
+ * for two seconds still takes over, so that usually nothing is missing. Otherwise sc-capture
+ * reconnects, and the outage can begin up to a minute earlier, because a channel may have stopped
+ * unnoticed.
+ *
+ * A silent connection may still deliver a backlog, as after a pause of the network. Without a ready
+ * standby, it is therefore kept until a ping is answered or times out, or for a minute.
+ * --reconnect-on waits for the standby for up to 10 seconds, or 20 if it is nearly ready, and the
+ * old connection is recorded meanwhile. --on-gap reconnect never switches, because its purpose is a
+ * new snapshot.
+ *
+ * WHAT A SWITCH CAN LOSE
+ *
+ * Messages that each connection gets for itself, such as timed tickers, are recorded from the
+ * active one. If they come several times a second, a switch cannot align them, and records an
+ * outage. If sc-capture cannot show that the standby was listening before a channel stopped, the
+ * outage reaches back to that channel's last message.
+ *
+ * With --on-gap reconnect, sc-capture subscribes again after either outage. To avoid that loss, it
+ * records no outage merely because the standby was not yet ready, and leaves it to --sequence to
+ * find a channel that had not begun.
+ *
+ * If a rare channel stops, the switch can take a minute. If the active connection omits a message
+ * but continues that channel, the message is recorded late, at a switch, provided that the channel
+ * is busy and the standby is 20 seconds old.
+ *
+ * WHERE AN OUTAGE BEGINS AND ENDS
+ *
+ * An outage may be recorded too long, because a stalled feed looks like a quiet one. However a
+ * connection ends, the outage begins just before its last data. If that row came just before the
+ * end, it may be an error message, so the outage begins one row earlier. A WebSocket may also be
+ * behind, so the outage begins no later than the sending of the last answered ping.
+ *
+ * Heartbeats and replies are not data. sc-capture recognizes those that never change, that follow
+ * each --heartbeat, or that are short and have, among their first strings, a word such as "pong". A
+ * word such as "result" counts only just after a request. If a subscription brings nothing but such
+ * rows, that time does not count as recorded.
+ *
+ * The outage ends when the next connection has delivered each kind of data that the former one had,
+ * and at the latest ten seconds after its first data or its last opening message. It can therefore
+ * include stored rows, and overlap the next outage. A connection with under 20 seconds of data is
+ * not taken to have shown every kind.
+ *
+ * After a kill, the outage can begin another second earlier. If a connection ends during a pause of
+ * over two seconds, as on a suspended machine, the outage includes the pause.
+ *
+ * capture/bridge.h has the evidence that a feed has resent the messages of an outage.
  */
 #ifndef SC_CAPTURE_WATCH_WATCH_H
 #define SC_CAPTURE_WATCH_WATCH_H

@@ -1,4 +1,9 @@
-/* http_events.c: server-sent events: a batch at a time, the next when the last has been taken. */
+/*
+ * http_events.c: server-sent events: a batch at a time, the next when the last has been taken.
+ *
+ * A client that stops reading holds one batch of SC_DS_SSE_BYTES, unless a single message is larger
+ * or consists of line breaks, which the event format expands.
+ */
 #include "base/clock.h"
 #include "durable/server/http_internal.h"
 #include "net/http/sse.h"

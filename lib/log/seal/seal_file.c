@@ -14,7 +14,8 @@
 
 /*
  * Whether too many lines wait behind one segment's worth. The limit shrinks with the free space, so
- * that a backlog which fast compression would clear does not fill the disk.
+ * that a backlog which fast compression would clear does not fill the disk. The fast level has about
+ * eight times the speed of the default, and produces files up to a fifth larger.
  */
 static bool is_behind(const struct sc_seal_file *file)
 {

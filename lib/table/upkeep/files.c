@@ -3,6 +3,9 @@
  *
  * The exception is a change of a column's type. Engines would read that column as null from an
  * older file, so one commit changes the type and replaces all files that have values in it.
+ * A file in which the field is always null stays, unless the field is the element of a list, the value
+ * of a map or the only member of a struct. Engines would then lose the value around it, so a new file
+ * is written from the old one, without the segments.
  *
  * A file's range includes the unassigned offsets before its first row. Two files are therefore
  * contiguous unless rows are missing between them, and only contiguous files are merged.
