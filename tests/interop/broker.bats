@@ -1,5 +1,6 @@
 # Other people's programs are nodes of sc-broker: python websockets with msgpack, byte for byte and in both orders, and the
 # published wsmsg client. The cases are in broker_cases.py and wsmsg_client.py.
+# A node has one unacknowledged message at a time, and gets none twice.
 # setup: wsmsg
 # bats file_tags=quick
 

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # A capture of better-sse, which sends ids and never replays; see event_servers.py.
+# Such a capture fails --max-missed.
 # setup: node
 
 load ../lib/common

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # The recipes for ntfy and NATS against the real servers; see server_cases.py.
+# Like those for Centrifuge and Kubernetes, they lose messages only in reported outages, and none that can be replayed.
 # setup: ntfy nats
 
 load ../lib/common

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # What sc-capture claims to have recorded from the real Nchan and ntfy; see replay_servers.py.
+# A replay counts as recorded only with evidence, so what they fail to replay lies in a missed or unconfirmed period.
 # setup: nchan ntfy
 
 load ../lib/common

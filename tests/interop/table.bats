@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # pyiceberg, ClickHouse and sc-sql return exactly a log's values from its tables; see table_cases.py.
+# A table stays readable wherever its update is killed.
 # setup: seaweedfs clickhouse
 # shellcheck disable=SC2154 # bats and common.bash set the variables
 # run: limit 600

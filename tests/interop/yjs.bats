@@ -1,4 +1,5 @@
 # The official Yjs server on sc-streams, both with default settings.
+# Its clients agree on a document across snapshots and a restart of sc-streams.
 # setup: yjs
 # shellcheck disable=SC2154 # common.bash sets port and ended
 

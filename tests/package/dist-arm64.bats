@@ -1,4 +1,5 @@
 # `make dist ARCH=arm64` on x86-64, run under qemu-user. Emulation does not have ARM's weaker memory order.
+# Each architecture reads the other's data.
 # shellcheck disable=SC2154,SC2034 # shared with dist.bash
 # run: limit 1800
 # bats file_tags=release

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # --commit-interval without a store. The program's monotonic clock stands still, so an interval ends only
 # when the test says so.
+# A row that waits for the interval is neither readable nor acknowledged.
 # shellcheck disable=SC2154 # bats sets stderr, and the library url, port and ended
 
 load ../../lib/common

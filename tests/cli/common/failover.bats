@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # sc-sub and sc-pub with several URLs. The nodes are real servers that share one log or store, on Unix sockets so that a
 # node can be absent and come back; peer.py plays the nodes that respond with 503 or fail at a chosen moment.
+# Across a failover, a subscriber gets each row once, and a producer stores each row once.
 # shellcheck disable=SC2154 # bats and common.bash set the variables
 
 load ../../lib/common

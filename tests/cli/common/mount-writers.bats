@@ -1,4 +1,5 @@
 # Writers on a mount. NFS, ntfs-3g and fuse-overlayfs keep the link count of a deleted file that is still open, unlike bindfs and sshfs.
+# With --force-network-fs, a kill loses no row.
 # shellcheck disable=SC2154 # bats and common.bash set the variables
 
 load ../../lib/common

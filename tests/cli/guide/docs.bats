@@ -135,7 +135,7 @@ regenerate() {
 }
 
 @test "every path that the README names exists" {
-	grep -hoE '`(bin|lib|man|completions|examples|tests|\.ci)/[A-Za-z0-9_./@-]*`' "$SC_ROOT"/{README,tests/{README,guarantees,harnesses,releases}}.md |
+	grep -hoE '`(bin|lib|man|completions|examples|tests|\.ci)/[A-Za-z0-9_./@-]*`' "$SC_ROOT"/{README,tests/{README,harnesses,releases}}.md |
 		tr -d '`' | sort -u |
 		while read -r path; do
 			[[ -e $SC_ROOT/$path ]] || { echo "README.md: $path"; exit 1; }

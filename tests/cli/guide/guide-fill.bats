@@ -1,4 +1,5 @@
 # The guide's nightly job for sc-catchup --fill. guide.bats runs the recipes around it.
+# The job extends a complete log exactly once, wherever it is killed.
 
 load ../../lib/common
 load ../../lib/guide

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # The guide's strategy script, live, through sc-sub, from cron and in a replay. SC_FEEDS adds the real recordings.
+# The script resets once for each connection, and at every hole.
 # shellcheck disable=SC2154,SC2016 # the library sets url; the commands are expanded by their own shell
 
 load ../../lib/common

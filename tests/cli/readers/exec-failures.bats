@@ -1,4 +1,5 @@
 # --exec-retries and --exec-skip: which failures are retried, narrowed or set aside, and what the cursor holds afterwards.
+# With --exec-skip, every row is finished or set aside, across kills.
 # shellcheck disable=SC2154 # common.bash and `run` set url, port, ended and stderr
 # shellcheck disable=SC2016 # the commands are expanded by their own shell
 # shellcheck disable=SC2030,SC2031 # survives calls `run` itself

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # --latest of sc-log read and sc-catchup.
+# With --latest, a cursor passes no unfinished row.
 # shellcheck disable=SC2154 # bats sets stderr, common.bash ended
 
 load ../../lib/common

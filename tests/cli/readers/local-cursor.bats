@@ -1,4 +1,5 @@
 # --cursor, --start and --exec in sc-log read and sc-catchup, and cursors that they share with sc-sub.
+# A cursor never passes a row that its consumer has not confirmed, and is refused for another stream.
 # shellcheck disable=SC2154 # common.bash and `run` set url, ended and stderr
 # shellcheck disable=SC2016 # the commands are expanded by their own shell
 

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # --outages: every reader gives each outage before its row, in the output and to a command.
+# A cursor passes no outage that was not delivered.
 # shellcheck disable=SC2154,SC2016 # bats and the library set the variables; the commands are expanded by their own shell
 
 load ../../lib/common

@@ -1,5 +1,6 @@
 # sc-broker: options and their words, addresses, the ready notice, tokens, pages, the state file, signals. What nodes get is in
 # sc-node.bats, tests/unit/msg and tests/interop/broker.bats.
+# Queues are bounded, and survive an orderly restart.
 # bats file_tags=quick, asan:long
 
 load ../../lib/common

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # When a connection counts, and what sc-log check and the outages make of a capture's present state.
+# A dead or rejected capture fails the check, and a second one takes no state from the first.
 # shellcheck disable=SC2154 # bats and the library set the variables
 
 load ../../lib/common

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # The commands of sc-cluster(7) for a capture on two hosts, with a feed that cannot replay. Each host is a directory.
+# Both hosts list the same outages, and store no row twice.
 # shellcheck disable=SC2154,SC2016 # the library sets ended; the commands are expanded by their own shell
 
 load ../../lib/common

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # sc-capture reads JSON Lines over HTTP, and opens feeds with POST. peer.py sends scripted responses.
+# A line that is cut short is never a row.
 # shellcheck disable=SC2154,SC2016 # bats sets stderr; rows contain $
 # bats file_tags=asan:long
 

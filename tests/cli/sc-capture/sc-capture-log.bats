@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # sc-capture --log: one process that captures and appends, to a local or a replicated log.
+# A capture outlives a refused row and a takeover.
 # run: large SC_TAKEOVERS=20
 # shellcheck disable=SC2154 # bats sets stderr, and the library url and ended
 # bats file_tags=quick, asan:long

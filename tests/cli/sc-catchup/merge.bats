@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # sc-catchup with several operands, --names and --time-from, on logs with known times.
+# Several logs replay in time order, and an error names its log.
 # shellcheck disable=SC2154 # bats sets stderr, common.bash ended
 
 load ../../lib/common

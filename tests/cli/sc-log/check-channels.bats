@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # sc-log check --channel and --expect. interop/channels has the real recordings and the recipes.
+# The check names exactly the listed channels that are silent, wherever their rows are stored.
 # shellcheck disable=SC2154,SC2016 # bats sets stderr; jq expands its own variables
 
 load ../../lib/common

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # sc-log check --max-missed, on real captures and on outages that are written into the past. healthy-jobs has the look-alikes.
+# It fails a feed that keeps failing, but not a reboot, an upgrade, regular reconnects or a requested replay.
 # shellcheck disable=SC2154 # bats and the library set the variables
 # bats file_tags=quick
 

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # sc-log check and info judge sealing, archiving and consumers by their present state, at two levels.
+# A killed or failing job is critical within two minutes, and until it succeeds.
 # shellcheck disable=SC2154 # bats and the library set the variables
 
 load ../../lib/common

@@ -1,4 +1,5 @@
 # sc-log on a directory of logs, and on the archive of one of them.
+# One broken log does not hide the others of its directory.
 # shellcheck disable=SC2154 # bats sets output, lines and stderr
 
 load ../../lib/common

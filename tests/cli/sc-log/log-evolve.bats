@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # Schemas that follow a feed: the types of x-sc-type, inference, migrations at depth, and append --evolve.
+# A drifting feed is stored under the same column names, with a bounded schema.
 # shellcheck disable=SC2154 # run sets stderr
 
 load ../../lib/common

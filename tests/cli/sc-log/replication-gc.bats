@@ -1,4 +1,5 @@
 # SlateDB's garbage collection. It runs when a writer opens the database, and takes a file's age from its modification time.
+# It deletes old commits from a store, but no fence and no row.
 
 load ../../lib/common
 load ../../lib/replication

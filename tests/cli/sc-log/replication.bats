@@ -1,4 +1,5 @@
 # sc-log with --store: creating, appending, following, changing settings, attaching and detaching.
+# All replicas have the same offsets, times and bytes, and one with other rows or another name cannot write.
 # shellcheck disable=SC2154 # bats and the helpers set variables
 
 load ../../lib/common

@@ -1,4 +1,5 @@
 # sc-log restore DIR --all, from a directory. interop/restore-all.bats uses a bucket.
+# A killed restore is finished by the same command, and only an archive's owner counts as restored.
 # shellcheck disable=SC2154 # bats sets output and stderr; ten_logs.bash sets names
 
 load ../../lib/common

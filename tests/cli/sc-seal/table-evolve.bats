@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # Old and new rows share their columns after a migration, whichever tier holds them and whenever the table is updated.
+# A change of type replaces all affected files or none.
 # shellcheck disable=SC2154 # bats sets the variables
 
 load ../../lib/common

@@ -1,5 +1,6 @@
 # sc-streams --store: the command line, a node's life cycle, the subcommands and import.
 # A directory serves as the bucket; tests/interop has the cases that need S3.
+# A node stops serving a store that was restored or deleted.
 # shellcheck disable=SC2030,SC2031,SC2154 # every test sets base itself, and the helpers set variables
 
 load ../../lib/common
