@@ -4,7 +4,7 @@
  * Owns      nothing; the macro's result lasts until the end of its block.
  * Errors    none: if the log's record is damaged, all rows that it has deleted count.
  * Safety    the thread of the log's handle. Only local files are read.
- * Source    man/sc-seal.1, "--new-archive".
+ * Source    man/sc-seal.1, --new-archive.
  */
 #ifndef SC_ARCHIVE_COMPARE_FORFEIT_H
 #define SC_ARCHIVE_COMPARE_FORFEIT_H
