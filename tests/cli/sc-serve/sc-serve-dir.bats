@@ -26,8 +26,7 @@ archived() { [[ $(sc-catchup "$1" | wc -l) == "$2" ]]; }
 	[[ $output == *'mkdir -p missing' ]]
 	run -64 sc-serve -l :0 --dir data/a
 	[[ $output == *'omit --dir'* ]]
-	run -66 sc-serve -l :0 data
-	[[ $output == *'--dir data'* ]]
+	run -66 sc-serve -l :0 archive
 	run -64 sc-serve -l :0 --dir data --keep-local 7d
 	[[ $output == *'--keep-local needs --maintain'* ]]
 	run -64 sc-serve -l :0 --dir data --maintain --keep-local soon
@@ -36,6 +35,25 @@ archived() { [[ $(sc-catchup "$1" | wc -l) == "$2" ]]; }
 	run -64 sc-serve -l :0 --dir data --maintain --seal-options options
 	[[ $output == *'would repeat --drop-table'* ]]
 	run -64 sc-serve -l :0 --maintain feed=- </dev/null
+}
+
+@test "a directory of logs as an operand stands for --dir" {
+	new_log data/a
+	new_log single
+	serve server single data
+	new_log data/b
+	for name in single a b; do
+		[[ $(sc-sub "ws://127.0.0.1:$port/$name" --from 1 --until-end | wc -l) -eq 3 ]]
+	done
+}
+
+@test "a second directory of logs is refused, and its logs can be named instead" {
+	new_log data/a
+	new_log more/b
+	run -66 sc-serve -l :0 data more
+	[[ $output == *more/b* ]]
+	serve server data more/b
+	stats '[.streams[].name] | sort == ["a", "b"]'
 }
 
 @test "--ready-fd may be standard output" {
