@@ -61,7 +61,7 @@ static const struct sc_opt options[] = {
 	  .arg = "CMD",
 	  .into = offsetof(struct opts, capture.source_command),
 	  .help = "instead of connecting to a URL, record the lines that CMD prints; restart CMD "
-		  "when it ends (for a log file, see the recipe file.options)" },
+		  "when it ends (for a log file, use feeds/file.options)" },
 	{ .name = "sse",
 	  .kind = SC_OPT_FLAG,
 	  .into = offsetof(struct opts, capture.sse),
