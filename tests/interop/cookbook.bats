@@ -15,7 +15,7 @@ setup() {
 teardown() { sc_teardown; }
 
 use_mosquitto() {
-	PATH=$SC_INTEROP/mosquitto/usr/sbin:$SC_INTEROP/mosquitto/usr/bin:$PATH
+	PATH=$SC_INTEROP/mosquitto/usr/sbin:$SC_INTEROP/mosquitto/usr/bin:$PATH:$SC_ROOT/examples
 	LD_LIBRARY_PATH=$SC_INTEROP/mosquitto/usr/lib/$(uname -m)-linux-gnu${LD_LIBRARY_PATH:+:$LD_LIBRARY_PATH}
 	export LD_LIBRARY_PATH
 }
@@ -48,7 +48,7 @@ outage_precedes() {
 @test "MQTT messages are recorded, and a restart of the broker is an outage" {
 	use_mosquitto
 	follow_guide recipes.md 'MQTT'
-	start capture sc-capture --source-cmd 'sh subscribe --unix socket -t news' --retry-wait 50ms --log t
+	start capture sc-capture --source-cmd 'mqtt-subscribe --unix socket -t news' --retry-wait 50ms --log t
 	printf '%s\n' 'listener 0 socket' 'allow_anonymous true' 'user root' >socket.conf
 	for word in before after; do
 		start broker mosquitto -c socket.conf
@@ -205,12 +205,12 @@ postgresql_scenario() {
 @test "an encrypted copy shows no names or rows, and restores the log after an update" {
 	follow_guide recipes.md 'More recipes' 'Copy an archive to B2 or Google'
 	rclone config create vault crypt remote="$PWD/offsite" password=test --obscure
-	sh copy-archive backup/trades vault:trades
+	"$SC_ROOT/examples/copy-archive" backup/trades vault:trades
 	run -1 grep -rE 'price|stream_id' offsite
 	[[ ! -e offsite/trades ]]
 	echo '{"price":104}' | sc-log append data/trades
 	sc-seal data/trades --archive backup --force
-	sh copy-archive backup/trades vault:trades
+	"$SC_ROOT/examples/copy-archive" backup/trades vault:trades
 	rclone copy vault: fetched
 	sc-log restore trades --archive fetched --copy
 	prints <(sc-log read data/trades) sc-catchup trades

@@ -132,7 +132,7 @@ advance() {
 copy_setup() {
 	mkdir A
 	remote=minio:${shelf#s3://}/t
-	guide print recipes.md "$recipe" | sed '/^END/q' | sh
+	cp "$SC_ROOT/examples/copy-archive" .
 	export -f advance
 	echo 1 | sc-log append -q --create t
 	advance

@@ -153,7 +153,7 @@ heartbeats() { grep -c 'GET /trades .* 200' monitor.err; }
 
 @test "a replay for a client takes its range from the URL, and runs nothing that is in it" {
 	printf '[null,%s000000,%s]\n' 1700000000 1 1700000100 2 1700000200 3 | sc-log append -q --create --mirror data/trades
-	guide print recipes.md 'Replay a feed to its own client' 1 | sed '/^websocketd/d' | sh
+	guide print recipes.md 'Serve a fake feed' 1 | sed '/^websocketd/d' | sh
 	[[ $(PATH_INFO='/2023-11-14 22:14 UTC/@1700000150/100x' sh replay.sh) == 2 ]]
 	[[ $(PATH_INFO=/@1700000050/now/1000000x/ws/btcusdt@trade sh replay.sh | xargs) == '2 3' ]]
 	# shellcheck disable=SC2016 # it must stay text
@@ -183,6 +183,17 @@ heartbeats() { grep -c 'GET /trades .* 200' monitor.err; }
 	has "$SC_ROOT/man/guide/service-tasks.md" "$where"
 	SC_LOG_OPTIONS=$where sc-log read j >found
 	[[ $(jq '.[0]' found | xargs) == '1 3 4 6' ]]
+}
+
+@test "the installed scripts print their usage, and do nothing without operands" {
+	for script in copy-archive extend-log mqtt-subscribe; do
+		run -0 "$SC_ROOT/examples/$script" -h
+		[[ $output == usage:*"$script"* ]]
+		run -64 "$SC_ROOT/examples/$script"
+	done
+	mkdir backup
+	run -66 "$SC_ROOT/examples/copy-archive" backup remote
+	[[ $output == *backup/NAME && ! -e remote ]]
 }
 
 @test "the set-up finds the programs and the examples" {
