@@ -33,7 +33,8 @@ backdate_connection() { # SIDE
 # Both logs have the same rows on earlier days. Today, paris has an outage that contains the time $inside, and ends before $after.
 setup() {
 	sc_setup
-	guide print recipes.md 'Extend a complete log every night' | sh -e
+	guide print recipes.md 'Extend a complete log every night' | examples=$SC_ROOT/examples sh -e
+	cp "$SC_ROOT/examples/extend-log" .
 	{ rows '3 days ago' 1 700 && rows '2 days ago' 701 1400 && rows yesterday 1401 2100; } >earlier
 	rows '5 minutes ago' 2101 2110 | cat earlier - >imported
 	start feed python3 "$SC_ROOT/examples/feed.py" 0 200
@@ -61,7 +62,7 @@ setup() {
 teardown() { sc_teardown; }
 
 # extend UNTIL [FIRST OTHER [OPTION]...]
-extend() { flock extend.lock bash -c "$(sed "s/--until 20m/--until $1/" extend.sh)" - "${2:-paris/btc}" "${3:-tokyo/btc}" complete/btc "${@:4}"; }
+extend() { flock extend.lock bash -c "$(sed "s/^UNTIL=.*/UNTIL=$1/" extend-log)" - "${2:-paris/btc}" "${3:-tokyo/btc}" complete/btc "${@:4}"; }
 
 stored() { sc-catchup complete/btc --times | sed 's/^\[[0-9]*/[null/'; }
 
@@ -85,7 +86,7 @@ nightly() { monitor='' cron_jobs '20 0 * * *' TZ=JST-9; }
 	sc-log append -q --create --mirror late <earlier
 	run -75 extend 20m paris/btc late
 	run -75 extend 20m late tokyo/btc
-	[[ $output == 'late has no recent row' && ! -e complete ]]
+	[[ $output == "extend-log: 'late' has no row from the last 15m"* && ! -e complete ]]
 
 	for side in paris tokyo; do
 		mkdir -p "backup/$side"
@@ -128,7 +129,7 @@ nightly() { monitor='' cron_jobs '20 0 * * *' TZ=JST-9; }
 	local program call n partial=0
 
 	strace -o /dev/null true || skip "cannot trace processes"
-	sed -i 's/--mirror/& --batch-rows 450/' extend.sh
+	sed -i 's/--mirror/& --batch-rows 450/' extend-log
 	for victim in sc-catchup:write,writev awk:write sc-log:{fsync,fdatasync,/^pwrite,/^rename}; do
 		program=${victim%:*} call=${victim#*:}
 		for n in 1 2 3 4 6 50 120; do
