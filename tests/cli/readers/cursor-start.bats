@@ -131,9 +131,9 @@ serve_durable() {
 	done
 	echo 2 >c
 	run -79 sub "$url/t" --cursor c --after 2
-	[[ $output == *"--from earliest, after removing cursor file 'c'" ]]
+	[[ $output == *"--from 6, after removing cursor file 'c'" ]]
 	rm c
-	prints <(seq 6 8) sub "$url/t" --cursor c --from earliest
+	prints <(seq 6 8) sub "$url/t" --cursor c --from 6
 }
 
 @test "with a cursor, --offset earliest --catch-up still begins at the server's first row" {

@@ -182,7 +182,7 @@ all_give() { for reader in read_log catchup sub; do gives "$1" "$reader" "${@:2}
 	sc-seal t --force --archive A
 	for record in t/outages.jsonl A/t/outages.jsonl; do
 		[[ $record == t/* ]] || sc-log trim t --before 10
-		serve server t
+		serve server --no-replay-archive t
 		mv $record saved
 		ln -s outages.jsonl $record
 		run -0 --separate-stderr sub --catch-up --from 1 --contiguous

@@ -180,7 +180,7 @@ check_reader() {
 	mkdir -p full/journal
 	for command in 'sc-log check' 'sc-log read' 'sc-log info' sc-seal; do
 		run $command full
-		[[ $status -ne 0 && $output == *'create it with: sc-log create full'* && $output != *restore* ]]
+		[[ $status -ne 0 && $output == *'create it with: sc-log create '?("$PWD/")full* && $output != *restore* ]]
 	done
 	sc-log create full
 	sc-log append -q full <<<1
