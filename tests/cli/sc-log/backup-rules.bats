@@ -255,8 +255,8 @@ spares_backup() {
 	sc-seal bk/t --force --archive A
 	sc-seal t --archive A --take-over
 	run -79 sc-log trim t --before 6
-	[[ $output == *'rows 4 to 5 have not been compared with'*'sc-seal --force --archive'* ]]
-	sc-seal t --force --archive A
+	[[ $output == *'rows 4 to 5 have not been compared with'*'sc-seal --force,'* ]]
+	sc-seal t --force
 	sc-log trim t --before 6
 	has_rows t 6
 }

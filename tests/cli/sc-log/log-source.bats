@@ -82,7 +82,7 @@ overlap() {
 # example TITLE: print the command after that line of sc-log(1), for a run that ends by itself.
 example() {
 	sed -n "/^$1/,/^\.Ed/p" "$SC_ROOT/man/sc-log.1" |
-		sed "1,/^\.Bd/d; /^\./d; s/\\\\e/\\\\/; s|ws://host:8765|--until-end ${url-}|; s/ --follow//"
+		sed "1,/^\.Bd/d; /^\./d; s/\\\\e/\\\\/; s|ws://host:8765|${url-}|; s|/usr/share/sc|$SC_ROOT/examples|; s/ --follow//"
 }
 
 recreate() { # LOG FIRST LAST
@@ -90,23 +90,34 @@ recreate() { # LOG FIRST LAST
 	seq "$2" "$3" | sed 's/.*/{"price":&}/' | sc-log append -q --create "$1"
 }
 
-@test "the manual's copy refuses a recreated stream, and continues under a new source name" {
-	sc-log create copy
+@test "the manual's copy from another host can be run again" {
 	recreate trades 1 3
 	serve server trades
-	bash -o pipefail <(example 'Copy a log from another host')
+	bash <(example 'Copy a log from another host')
 	echo '{"price":4}' | sc-log append -q trades
-	run -0 bash -o pipefail <(example 'Copy a log from another host')
+	run -0 bash <(example 'Copy a log from another host')
 	[[ -z $output ]]
+	same <(sc-log read trades --times) <(sc-log read copy --times)
+}
 
+@test "a copy with a cursor refuses a recreated stream, and continues under a new source name" {
+	copy() { # SOURCE
+		set -o pipefail
+		sc-sub "$url/trades" --after "$(sc-log source copy "$1")" --cursor copy.cursor --until-end |
+			sc-log append --quiet --source "$1" copy
+	}
+	sc-log create copy
+	recreate trades 1 4
+	serve server trades
+	run -0 copy trades
 	stop server
 	recreate trades 5 10
 	serve server trades
-	run -79 bash -o pipefail <(example 'Copy a log from another host')
+	run -79 copy trades
 	[[ $output == *'another stream'*'remove the cursor'*'a new --source name'* ]]
 	[[ $(sc-log source copy trades) -eq 4 ]]
 	rm copy.cursor
-	bash -o pipefail <(example 'Copy a log from another host' | sed -E 's/(copy|--source) trades/&2/')
+	run -0 copy trades2
 	same <(seq 10) <(sc-log read copy --payload | jq .price)
 }
 
@@ -132,13 +143,15 @@ recreate() { # LOG FIRST LAST
 	same <(sc-log read relay) <(sc-log read copy)
 }
 
-@test "the manual's derived log gets every row of a recreated log once" {
-	sc-log create B
-	for first in 101 104; do
-		recreate A "$first" $((first + 2))
-		bash -eo pipefail <(example 'Derive a log from another one')
-		bash -eo pipefail <(example 'Derive a log from another one')
-	done
-	same <(seq 101 106) <(sc-log read B --payload | jq .price)
-	same <(sc-log read A --times | cut -d, -f2) <(sc-log read B --times --from 4 | cut -d, -f2)
+@test "the manual's derived log gets every row once, and refuses a recreated source" {
+	example 'That script is built around' >derive
+	recreate A 99 103
+	bash -eo pipefail derive
+	echo '{"price":104}' | sc-log append -q A
+	sed 1d derive | bash -eo pipefail
+	same <(seq 101 104) <(sc-log read B --payload | jq .price)
+	same <(sc-log read A --times --from 3 | cut -d, -f2) <(sc-log read B --times | cut -d, -f2)
+	recreate A 105 120
+	run -79 bash -eo pipefail <(sed 1d derive)
+	same <(seq 101 104) <(sc-log read B --payload | jq .price)
 }

@@ -146,7 +146,7 @@ shipped() { find shelf -name '*.blocks' | wc -l; }
 		'sc-serve --listen 127.0.0.1:0'; do
 		# shellcheck disable=SC2086
 		run -66 --separate-stderr $command new/t
-		[[ $stderr == *'restore is not finished'*"sc-log restore new/t --archive $shelf"* ]]
+		[[ $stderr == *'restore is not finished'*'sc-log restore '?("$PWD/")"new/t --archive $shelf"* ]]
 	done
 	run -73 sc-log create new/t
 	cp good "$bad"

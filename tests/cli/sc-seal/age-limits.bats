@@ -62,9 +62,10 @@ within() { (($1 >= $2 && $1 <= $2 + $2 / 8 + $3)); }
 	[[ $output == *'the oldest is 12h old (for the age limit)'* ]]
 }
 
-@test "without an age limit, segments of any period are merged" {
-	simulate 17 $DAY --keep-local 1G --compact
-	((segments == 2))
+@test "without an age limit, the segments of each day are merged" {
+	simulate 17 $((3 * HOUR)) --keep-local 1G --compact
+	# The rows are of three or four days, and the newest have a segment of their own.
+	((segments <= 5))
 }
 
 @test "a segment that already spans a long period keeps its young rows, and does not grow" {

@@ -254,8 +254,8 @@ age_head() {
 	grow 7
 	: >"$(segment 3)"
 	run -79 sc-log trim t --before 9
-	[[ $output == *'archive them with sc-seal --force --archive'* ]]
-	sc-seal t --force -A A
+	[[ $output == *'archive them with sc-seal --force,'* ]]
+	sc-seal t --force
 	sc-log trim t --before 9
 	has_rows 1 14 A/t
 }

@@ -46,14 +46,14 @@ reports() { jq -se ".[-1] | .first == $1 and .last == $2" <<<"$stderr"; }
 }
 
 @test "nothing is deleted while the recorded archive is absent, empty or unknown" {
-	refused() {
+	refused() { # STATUS [STATUS_IF_NOTHING_IS_DUE]
 		run "-$1" sc-seal t --keep-rows 1 --dry-run
 		[[ $output != *'would remove'* ]]
 		run "-$1" sc-seal t --keep-rows 1
 		[[ $output == *--drop-unarchived* ]]
 		run "-$1" sc-log trim t --before 50
 		starts_at 1
-		sc-seal t --keep-local 7d # nothing is due, so the archive is not needed
+		run "-${2:-0}" sc-seal t --keep-local 7d # nothing is due, so only an unknown archive is a failure
 	}
 	seal 2 -A "$archive"
 	mv 'my archive' away
@@ -62,7 +62,7 @@ reports() { jq -se ".[-1] | .first == $1 and .last == $2" <<<"$stderr"; }
 	refused 66
 	rmdir 'my archive'
 	echo garbage >t/archive.json
-	refused 65
+	refused 65 65
 }
 
 @test "--drop-unarchived names what it drops, and so does the next upload" {

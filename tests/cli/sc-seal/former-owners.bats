@@ -27,7 +27,7 @@ ship_in_other_commits() {
 			echo "$before $option"
 			rm -rf t b A/t
 			ship_in_other_commits
-			[[ $option != --force ]] || sc-seal b/t --force
+			[[ $option != --force ]] || sc-seal b/t --force --archive none
 			sc-log trim b/t --before "$before" --drop-unarchived
 			sc-seal b/t -A A --take-over --jump 0 "$option"
 			sc-catchup A/t --to 9 --payload | cmp - <(seq 9)
@@ -159,7 +159,7 @@ take_over_until_sync() { # N DIRECTORY: it is killed before its Nth sync there
 		seq 4 6 | sc-log append -q t
 		sc-seal t -A A "$upload"
 		seq 14 "$last" | sc-log append -q old/t
-		[[ $tier == journal ]] || sc-seal old/t --force
+		[[ $tier == journal ]] || sc-seal old/t --force --archive none
 		rm "old/t/$tier/$(printf %020d 4)"*
 		run sc-log reindex old/t
 		run ! sc-seal old/t -A A --scrub 0
