@@ -95,9 +95,9 @@ has_rows() { # LOCATION PARQUET_FILES
 	sc-seal t --force --table --sort-by p --infer --archive archive
 	run -64 sc-seal t --no-infer
 	[[ $output == *'add --no-sort-by'* ]]
-	run -0 sc-seal t --no-infer --no-sort-by
-	[[ $output == *'not rebuilding'*archive/t*'with --archive'* ]]
-	sc-seal t --archive archive
+	run -0 sc-seal t --no-infer --no-sort-by --archive none
+	[[ $output == *'not rebuilding'*archive/t*'next sc-seal that reaches the archive'* ]]
+	sc-seal t
 	[[ $(metadata archive/t '.properties["sc.format"]') == '"3"' ]]
 	[[ $(sc-log info t | grep -c '^table') == 2 ]]
 }
@@ -132,7 +132,7 @@ has_rows() { # LOCATION PARQUET_FILES
 	sc-seal -q t --force --archive archive
 	append '{"new":2}'
 	sc-seal -q t --force --archive archive --keep-rows 1
-	sc-seal -q t --table --infer
+	sc-seal -q t --table --infer --archive none
 	[[ $(fields t) == '[[3,"new","long"]]' ]]
 	seal
 	has_rows t 2
