@@ -60,7 +60,8 @@ class Job:
             result = subprocess.run(command, **source, capture_output=True, timeout=LIMIT_S, check=False)
         message, before = result.stderr.decode().strip(), self.stored
         self.counts["runs"] += 1
-        self.judge(f"{command[4:-1]} from a {'file' if is_file else 'pipe'}, status {result.returncode} {message}", sent, not result.returncode)
+        how = f"{command[4:-1]} from a {'file' if is_file else 'pipe'}, status {result.returncode} {message}"
+        self.judge(how, sent, not result.returncode)
         if result.returncode and (result.returncode != REFUSED or self.stored != before):
             raise oracle.Wrong("the run failed, or stored rows before its refusal")
         return message if result.returncode else ""

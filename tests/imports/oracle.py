@@ -54,4 +54,4 @@ def judge(feed, stored, sent, log, is_finished):
         raise Undecidable("stored again")
     if may_be_taken_for_the_first_file(feed, stored, sent) and is_result(feed[:stored] + feed[sent.start + stored : sent.stop]):
         raise Undecidable("taken for the first file")
-    raise Wrong(f"the log had {stored} rows, the run got lines {sent.start + 1} to {sent.stop}, and the log now has {len(log)} rows")
+    raise Wrong(f"the log had {stored} rows, the run got lines {sent.start + 1} to {sent.stop}, and the log now has {len(log)}")

@@ -9,7 +9,9 @@ from state import Log, World, spans
 class Repairs:
     """Created before the run. FOUND is what causes.of_archive finds wrong with its ARCHIVE, which the run SYNCS or not."""
 
-    def __init__(self, world: World, command: Command, log: Log, archive: ArchiveFiles, found: causes.Causes, syncs: bool) -> None:
+    def __init__(
+        self, world: World, command: Command, log: Log, archive: ArchiveFiles, found: causes.Causes, syncs: bool
+    ) -> None:
         self.world, self.command, self.log, self.path, self.syncs = world, command, log, archive.path, syncs
         local = world.local(log)
         self.usable = archive.stream == log.stream and not found.all & causes.FOREIGN
