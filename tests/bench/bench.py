@@ -601,7 +601,7 @@ BENCHES = {"fanout": bench_fanout, "lagging": bench_lagging, "bulk": bench_bulk,
            "feed_latency": lambda b: bench_feed_latency(b, record, missing),
            "arrow": lambda b: bench_arrow(b, record, missing),
            **pipeline_benches(record, missing)}
-# These take about 41 minutes on two 2 GHz cores.
+# These take about 50 minutes on two 2 GHz cores.
 DEFAULT_GROUPS = ("capture", "split", "standby", "append", "bulk", "cursor", "durable", "transfer", "options", "raw",
                   "search", "everyday", "s3_replay", "s3_crowd", "fill", "outages", "channels", "questions", "streams", "feed_latency",
                   "reconnect")
