@@ -123,6 +123,7 @@ name_machine() {
 	"${as_machine[@]}" true || skip "cannot create namespaces"
 }
 
+# bats test_tags=asan:release
 @test "the machine's name and the name in --listen are allowed exactly, unless there is --host" {
 	name_machine
 	for program in 'sc-serve t' 'sc-broker --no-state' 'sc-streams d'; do
@@ -142,6 +143,7 @@ name_machine() {
 	done
 }
 
+# bats test_tags=asan:release
 @test "a server logs the first name that it refuses, and --host then allows it" {
 	ready server sc-serve t -l :0
 	request 403 /metrics -H 'Host: localhost:81' -H 'Origin: http://page.test'
@@ -156,6 +158,7 @@ name_machine() {
 	wait_for has server.err "name '...'"
 }
 
+# bats test_tags=asan:release
 @test "a reader of sc-streams that is refused for the server's name is advised of --host" {
 	ready server sc-streams d -l :0 --host one.test
 	request 201 /v1/stream/a -X PUT -H 'Content-Type: application/json' -d 1
@@ -164,6 +167,7 @@ name_machine() {
 	[[ $output == *403*--host* ]]
 }
 
+# bats test_tags=asan:release
 @test "--host binds every client, and makes a name the server's own" {
 	rule --host one.test --host two.test:81 <<-END
 		--host    write    other.test:81   -
@@ -217,6 +221,7 @@ name_machine() {
 	handshake 101 /t 'Origin: http://server.test' "$basic"
 }
 
+# bats test_tags=asan:release
 @test "with TLS, any name is the server's own" {
 	self_signed own
 	certificate=(own.pem)
@@ -227,6 +232,7 @@ name_machine() {
 	END
 }
 
+# bats test_tags=asan:release
 @test "on port 80 a Host without a port is no sign of a proxy, and neither all addresses nor --no-auth lifts the rule" {
 	isolate_network || skip "cannot create a network namespace"
 	listen=0.0.0.0:80
@@ -238,6 +244,7 @@ name_machine() {
 	END
 }
 
+# bats test_tags=asan:release
 @test "a stream at the path of a health check is not exempt" {
 	ready server sc-serve -l :0 health=t
 	request 403 /health -I -H 'Host: other.test:81'

@@ -48,6 +48,7 @@ each_into() { # WRITER...
 	prints want stored copy
 }
 
+# bats test_tags=release
 @test "so does sc-pub, for sc-streams, whose reader is a printer too" {
 	start_printers
 	ready durable sc-streams --listen 127.0.0.1:0 data

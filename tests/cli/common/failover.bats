@@ -265,6 +265,7 @@ count() { grep -cF -- "$2" "$1"; }
 	[[ $output == '[1,1]' && $stderr == *"cannot store rows now; trying 'unix:b.sock' next"* ]]
 }
 
+# bats test_tags=release
 @test "Durable Streams: clients follow a store to its next node, past a node with another stream" {
 	use_path /v1/stream/t
 	store a data

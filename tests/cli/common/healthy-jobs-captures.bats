@@ -12,6 +12,7 @@ load healthy-jobs
 		tail -n 1 new >part; kill $!; (capture -n 1); wait $! || (($? == 143))' 'stored data/u' 'cat rows'
 }
 
+# bats test_tags=release
 @test "a capture starts while the one before ends by its count" {
 	cron 'capture() { sc-capture -q --source-cmd "trap \"\" TERM; cat part; sleep 0.3" --log data/u "$@"; }
 		head -n $((count - 1)) new >part; capture -n $((count - 1)) & await_row data/u $((last - 1))
@@ -35,6 +36,7 @@ load healthy-jobs
 	cron 'sc-capture -q $feed/exact --log data/u -n $count --map "select(.n > -$round)"' 'stored data/u' 'cat rows'
 }
 
+# bats test_tags=release
 @test "an event stream counts from 1 on each connection" {
 	first_rows=1 cron 'sc-capture -q $feed/counter --log data/u -n $count' 'stored data/u' 'cat rows'
 }
@@ -55,6 +57,7 @@ load healthy-jobs
 	cron 'sc-capture -q --sse $feed/flaky --log data/u -n $count --retry-wait 10ms' 'stored data/u' 'cat rows'
 }
 
+# bats test_tags=release
 @test "an event stream reports that it is overloaded at each restart" {
 	cron 'sc-capture -q --sse $feed/overloaded --log data/u -n $((count + (round > 1))) --retry-wait 10ms' \
 		'stored data/u | grep -v overloaded' 'cat rows'
@@ -64,6 +67,7 @@ load healthy-jobs
 	cron 'sc-capture -q $feed/answer --data "{\"tokens\":$count}" --log data/u' 'stored data/u | grep -v DONE' 'cat rows'
 }
 
+# bats test_tags=release
 @test "a subscription by POST reconnects when its response ends" {
 	cron 'sc-capture -q $feed/paged --data {} --log data/u -n $count --retry-wait 10ms' 'stored data/u' 'cat rows'
 }
@@ -80,6 +84,7 @@ load healthy-jobs
 		'sc-log read -q -r data/u' 'cat rows'
 }
 
+# bats test_tags=release
 @test "a log file is parsed by a map that selects lines, and keeps their position" {
 	echo 'select(."$text" | startswith("GET")) | {sc_at, path: ."$text"[4:]}' >map
 	message='n % 3 ? "GET /" n : "idle"' store='tee -a app.log | sc-log append -q --wrap data/t' \
@@ -87,6 +92,7 @@ load healthy-jobs
 		'stored data/u | jq -r .path' 'sed -n "s/^GET //p" rows'
 }
 
+# bats test_tags=release
 @test "a job begins each log file with the same lines, and is rotated while the capture is stopped" {
 	message='n <= 12 || n > 2012 && n <= 2024 ? "starting" : "GET /" n' store='tee -a app.log | sc-log append -q --wrap data/t' \
 		between='mv app.log app-2024-01-08.log; touch -d "-1 minute" app-2024-01-08.log; echo other >app-1.log' \

@@ -19,16 +19,19 @@ BARE='sc-log append -q --bare data/t'
 		sc-catchup data/t -p -c d | sc-log append -q --create data/messages' 'stored data/rows; stored data/messages' 'cat rows rows'
 }
 
+# bats test_tags=release
 @test "a service forwards arrays from sc-sub to sc-pub" {
 	message=${ARRAY/17470/\" n \"} store=$BARE \
 		service 'sc-sub -q $url/t -c c --start earliest | sc-pub -q $url/u' 'stored data/u | once' 'cat rows'
 }
 
+# bats test_tags=release
 @test "arrays pass through sc-streams" {
 	message=$ARRAY store=$BARE cron 'sc-log read data/t -c c | sc-pub -q --create application/json $streams/a
 		sc-sub -q $streams/a -c d --start earliest --until-end | sc-log append -q data/u' 'stored data/u' 'cat rows'
 }
 
+# bats test_tags=release
 @test "a capture of arrays feeds an append" {
 	message=$ARRAY store=: \
 		cron 'sc-capture -q --source-cmd "cat new; exec sleep 600" -n $count | sc-log append -q data/u' 'stored data/u' 'cat rows'
@@ -48,6 +51,7 @@ BARE='sc-log append -q --bare data/t'
 		'stored data/u | sort' 'sort rows'
 }
 
+# bats test_tags=release
 @test "a query feeds an append" {
 	cron 'sc-sql data/t --last $count --format rows "SELECT sc_offset, msg FROM log ORDER BY 1" | sc-log append -q data/u' \
 		'stored data/u' 'cat rows'

@@ -25,6 +25,7 @@ both_paths() {
 	message=$order both_paths '[.day + "." + .id, .id + "000", "\(.sym)\(.id)", (.day | tostring) + (.id | tostring), ([.sym, .id] | join(""))]'
 }
 
+# bats test_tags=release
 @test "a filter prints templates of text, numbers, arrays and absent fields" {
 	both_paths '"\(.sym)\t\(.n / 4) \(.absent) \"\(.text)\"", ([.sym] | "\(.)"), "\(.n, .price)"'
 }
@@ -34,10 +35,12 @@ both_paths() {
 		both_paths 'select(any(.. | strings; test("error|panic"; "i"))) | [.. | numbers], [path(..)], (.. |= .)'
 }
 
+# bats test_tags=release
 @test "a filter pads, underlines and splits with constants" {
 	both_paths '[(.n | tostring | "0" * (5 - length) + .), "-" * 4, .price / ".", .text / " "]'
 }
 
+# bats test_tags=release
 @test "a filter joins words, and adds plain numbers" {
 	both_paths '[.sym + .text, .sym + .price, ([.sym, .text] | add), .n + 0.1, ([.n, .n] | add), .n + .absent]'
 }
@@ -47,6 +50,7 @@ both_paths() {
 		both_paths '[(.bids | max), (.versions | unique)]' '[(.bids | max_by(tonumber)), (.versions | unique)]'
 }
 
+# bats test_tags=release
 @test "a filter orders symbols of which some have only digits" {
 	message=$order both_paths 'select(.sym < "B") | .id'
 }
@@ -60,11 +64,13 @@ both_paths() {
 		'once out' 'jq -c "select((.state | tonumber?) > 20)" rows'
 }
 
+# bats test_tags=release
 @test "a capture passes a sensor's placeholders" {
 	message=$sensor cron 'sc-capture -q --source-cmd "cat new; exec sleep 600" --log data/u -n $count --map "select(.state > 20) | .state * 2"' \
 		'stored data/u' 'jq -c ".state | tonumber? | select(. > 20) * 2" rows'
 }
 
+# bats test_tags=release
 @test "a filter prints local times" {
 	both_paths '1719792000 + .n * 3600 | strflocaltime("%F %R")'
 }

@@ -18,10 +18,12 @@ query() { QUERY=$1 replay 'sc-sql data/t --format csv "$QUERY" | tail -n +2' "$2
 		'jq -sr "map(.price | tonumber + 0) | group_by(.)[] | \"\(.[0]),\(length)\"" rows'
 }
 
+# bats test_tags=release
 @test "the highest price is found among venues that pad it differently" {
 	message='sprintf("{\"price\":\"%d.5%s\"}", n / 2, n % 2 ? "0" : "")' query 'SELECT max(price) FROM log' 'echo $((last / 2)).5'
 }
 
+# bats test_tags=release
 @test "a subquery is ordered by position, beside a version that it does not select" {
 	message='sprintf("{\"n\":%d,\"price\":\"%d.25\",\"v\":\"3.%d\"}", n, n, n % 12)' \
 		query 'WITH x AS (SELECT price, n FROM log) FROM x ORDER BY 1 DESC LIMIT 1' 'echo $last.25,$last'
@@ -33,6 +35,7 @@ query() { QUERY=$1 replay 'sc-sql data/t --format csv "$QUERY" | tail -n +2' "$2
 		'echo $((1700000000 + last)),$((last / 2)),web2'
 }
 
+# bats test_tags=release
 @test "a counter from msg is ordered with a cast, and compared with a number" {
 	query "SELECT max((msg->>'n')::BIGINT), count_if(msg->>'n' = 7) FROM log" 'echo $last,1'
 }
@@ -47,10 +50,12 @@ query() { QUERY=$1 replay 'sc-sql data/t --format csv "$QUERY" | tail -n +2' "$2
 		query 'SELECT count(*) FROM log a JOIN log b ON a.parent = b.id AND a.v = b.v' 'echo $((last - 2))'
 }
 
+# bats test_tags=release
 @test "a symbol is spelled like a time zone" {
 	message='sprintf("{\"sym\":\"%s\"}", n % 2 ? "BST" : "AST")' query "SELECT count(*) FROM log WHERE sym = 'BST'" 'grep -c BST rows'
 }
 
+# bats test_tags=release
 @test "dates are grouped by year, and changes of a book by their side" {
 	message='sprintf("{\"day\":\"2024-07-%02d\",\"changes\":[[\"%s\",\"%d.5\"]]}", n % 28 + 1, n % 2 ? "buy" : "sell", n)' \
 		query 'SELECT year(day), changes[1][1], count(*) FROM log GROUP BY 1, 2 ORDER BY 1, 2' 'printf "2024,%s,$((last / 2))\n" buy sell'
@@ -61,6 +66,7 @@ query() { QUERY=$1 replay 'sc-sql data/t --format csv "$QUERY" | tail -n +2' "$2
 		query "SELECT count(msg) FROM log WHERE msg->>'level' = 'ERROR' AND msg::VARCHAR LIKE '%request%'" 'grep -c ERROR rows'
 }
 
+# bats test_tags=release
 @test "a quiet channel's replies have a key msg, and are searched as whole rows" {
 	message='sprintf("{\"code\":%d,\"msg\":\"PONG\"}", n % 2)' query "SELECT count(*) FROM log WHERE msg LIKE '%code\":0%'" 'grep -c :0 rows'
 }
@@ -69,6 +75,7 @@ query() { QUERY=$1 replay 'sc-sql data/t --format csv "$QUERY" | tail -n +2' "$2
 	query 'SELECT count(*) FROM range(1, 6) m(n) WHERE EXISTS (FROM log WHERE n = m.n AND sym = '\''ETH'\'')' 'echo 1'
 }
 
+# bats test_tags=release
 @test "the largest size is found among symbols whose ticks are 0.1 and 0.01" {
 	message='sprintf(n % 2 ? "{\"size\":\"0.%d\"}" : "{\"size\":\"0.%02d\"}", n % 2 ? n % 10 : n % 12)' query 'SELECT max(size) FROM log' 'echo 0.9'
 }

@@ -17,10 +17,12 @@ load healthy-jobs
 	store=dated replay 'sc-catchup data/t -p --since "2020-01-01 local" --contiguous' 'cat rows'
 }
 
+# bats test_tags=release
 @test "a period begins with the first row that retention has left" {
 	store=dated replay 'sc-seal data/t --force --keep-rows $count; sc-log read data/t -p --since @$((1719792000 + (last - count + 1) * 60))' 'cat new'
 }
 
+# bats test_tags=release
 @test "a range begins with the first offset that is left, and ends beyond the last" {
 	replay 'sc-log trim -q data/t --before $((last - 5)); sc-log read data/t -p --from $((last - 5)) --to 1000000' 'tail -n 6 rows'
 }
@@ -65,11 +67,13 @@ load healthy-jobs
 		'awk -F "\"" "/ETH/ { sum += \$10; if (\$10 + 0 > max) max = \$10 + 0 } END { printf \"%.1f,%.1f\n\", max, sum }" rows'
 }
 
+# bats test_tags=release
 @test "a query reads a pipe whose rows gain a key and have nulls" {
 	message='n < 20 ? "{\"n\":" n ",\"fee\":null}" : "{\"n\":" n ",\"fee\":1,\"late\":true}"' \
 		replay 'sc-log read data/t -p | sc-sql - "SELECT max(n) n, count(fee) fees FROM log"' 'jq -sc "{n: length, fees: map(.fee | values) | length}" rows'
 }
 
+# bats test_tags=release
 @test "a period is given in winter time in winter, and in summer where that is the local time" {
 	store=dated replay 'sc-log read data/t -p --since "2024-01-15 09:30 EST" --until "2024-06-30 20:05 EDT"
 		TZ=America/Phoenix sc-log read data/t -p --since "2024-06-30 17:05 MST"' 'cat rows'
@@ -81,6 +85,7 @@ load healthy-jobs
 		TZ=Etc/UTC sc-log read data/t -p --until "2024-07-01 00:05"' 'tail -n +5 rows; head -n 4 rows'
 }
 
+# bats test_tags=release
 @test "a period begins just after the hour that occurs twice" {
 	store=dated replay 'sc-log read data/t -p --since "2023-11-05 02:00"' 'cat rows'
 }

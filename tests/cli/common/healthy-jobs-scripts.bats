@@ -19,6 +19,7 @@ load healthy-jobs
 		'uniq out; awk 1 c' 'echo ALERT; echo $last'
 }
 
+# bats test_tags=release
 @test "a digest shows the first two rows of a batch" {
 	cron 'sc-log read data/t -p -c c --exec-rows 5000 --exec "head -n 2"' 'grep -Fxf <(head -n 2 new) out; awk 1 c' 'head -n 2 new; echo $last'
 }
@@ -37,10 +38,12 @@ load healthy-jobs
 	cron 'sc-sub -q $url/t -p --from earliest --cursor c --until-end' 'cat out' 'cat rows'
 }
 
+# bats test_tags=release
 @test "a service has a cursor and --offset earliest" {
 	service 'sc-sub -q $url/t -p --offset earliest --cursor c' 'cat out' 'cat rows'
 }
 
+# bats test_tags=release
 @test "local readers have a cursor and --from earliest" {
 	cron 'sc-log read -q data/t -p --from earliest -c c; sc-catchup -q data/t -p --from earliest -c d >>other' 'cat out other' 'cat rows rows'
 }
@@ -77,6 +80,7 @@ load healthy-jobs
 	service 'sc-log read -f data/t -p -c c | cat' 'once out' 'cat rows'
 }
 
+# bats test_tags=release
 @test "a shell loop reads from sc-sub" {
 	service 'sc-sub -q $url/t -p -c c --start earliest --filter .n | while read -r n; do echo "$n"; done' 'once out' 'seq $last'
 }
@@ -107,6 +111,7 @@ load healthy-jobs
 		cron 'if ((round == 1)); then sc-log read data/t -p -c c; else sc-sub -q $url/t -p -c c --until-end; fi' 'cat out' 'cat rows'
 }
 
+# bats test_tags=release
 @test "a cursor follows a stream of sc-streams" {
 	cron 'sc-pub -q --create application/json $streams/a <new; sc-sub -q $streams/a -p -c c --start earliest --until-end' \
 		'cat out' 'cat rows'
@@ -123,6 +128,7 @@ load healthy-jobs
 		deliver; deliver' 'cat out' 'cat rows'
 }
 
+# bats test_tags=release
 @test "a script reads long and short rows from a Unix socket" {
 	export consumer=$SC_TESTS/cli/readers/socket_consumer.py
 	message='sprintf("\"%0" (n % 50 ? 9 : 2100) "d\"", n)' \

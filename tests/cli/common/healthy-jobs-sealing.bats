@@ -16,6 +16,7 @@ load healthy-jobs
 	cron 'sc-seal data/t --force --compact' 'zstd -dc data/t/sealed/*.zst | jq -c ".[1]"' 'cat rows'
 }
 
+# bats test_tags=release
 @test "cron keeps few rows in the log, and verifies both copies" {
 	cron 'sc-seal data --force --archive backup --keep-rows 1 --check-archive --scrub 0' 'sc-catchup -p data/t' 'cat rows'
 }
@@ -29,6 +30,7 @@ load healthy-jobs
 		'stored data/t; sc-catchup -p backup/t' 'cat rows rows'
 }
 
+# bats test_tags=release
 @test "cron keeps a week of an import, with a row a minute and no --age" {
 	store=dated cron 'sc-seal data/t --age none --compact --archive backup --keep-local 7d' 'sc-catchup -p data/t' 'cat rows'
 }
@@ -43,6 +45,7 @@ load healthy-jobs
 		'sc-catchup -p data/t' 'cat rows'
 }
 
+# bats test_tags=release
 @test "the log and its archive are copied to new disks" {
 	between='for d in data backup; do mv $d old; cp -a old $d; rm -r old; done' \
 		cron 'sc-seal data --force --archive backup --keep-rows 1' 'sc-catchup -p data/t' 'cat rows'
@@ -71,12 +74,14 @@ load healthy-jobs
 		rm -rf drill; sc-log restore -q --all --copy --archive backup drill' 'stored drill/t' 'cat rows'
 }
 
+# bats test_tags=release
 @test "cron seals beside a file system's snapshots, and a log whose own name begins with @" {
 	cron 'sc-log read data/t | sc-log append -q --create --source t data/@t
 		mkdir -p data/@snapshots/$round; cp -a data/u data/@snapshots/$round
 		sc-seal data --archive backup' 'sc-catchup -p backup/@t' 'cat rows'
 }
 
+# bats test_tags=release
 @test "logs are created beside another program's log.json, and an operator keeps notes in a log's directory" {
 	mkdir project
 	echo '{"level":"info"}' >project/log.json
@@ -84,6 +89,7 @@ load healthy-jobs
 		sc-seal project/logs --archive backup' 'for log in backup/*; do sc-catchup -p $log; done' 'cat rows'
 }
 
+# bats test_tags=release
 @test "cron names a directory and its subdirectory" {
 	cron 'sc-log read data/t | sc-log append -q --create --source t more/derived/copy
 		sc-log append -q --create more/empty </dev/null; sc-seal more more/derived --archive backup' 'sc-catchup -p backup/copy' 'cat rows'

@@ -20,6 +20,7 @@ set_evening() {
 	message=$LINE store=$WRAP cron 'sc-log read data/t -r -c c' 'cat out' 'cat rows'
 }
 
+# bats test_tags=release
 @test "a service follows a server's text" {
 	message=$LINE store=$WRAP service 'sc-sub -q $url/t -r -c c --start earliest' 'once out' 'cat rows'
 }
@@ -33,6 +34,7 @@ set_evening() {
 	message=$LINE store=$WRAP cron 'sc-log read data/t -r -c c | sc-log append -q --wrap data/u' 'sc-log read -r data/u' 'cat rows'
 }
 
+# bats test_tags=release
 @test "messages that look like rows are copied as text" {
 	message='"[" n ",{}]"' store='sc-log append -q --bare data/t' \
 		cron 'sc-log read data/t -r -c c | sc-log append -q data/u' 'stored data/u' 'cat rows'
@@ -62,6 +64,7 @@ set_evening() {
 		'grep ETH rows | tail -n 20'
 }
 
+# bats test_tags=release
 @test "a search for the last matches finds fewer than it may print, or none" {
 	replay 'sc-catchup data/t -p --last 5 --where ".n < 3"; sc-log read data/t -p --last 5 --where ".n < 0"' 'head -n 2 rows'
 }
@@ -87,6 +90,7 @@ set_evening() {
 		'tail -n +240 rows; tail -n +240 rows'
 }
 
+# bats test_tags=release
 @test "yesterday ends at local midnight" {
 	set_evening
 	store=dated replay 'evening sc-sub -q $url/t -r --since yesterday --until today' 'head -n 239 rows'

@@ -108,6 +108,7 @@ poll() { # RESPONSE
 	healthy '[3,10]' sc-catchup -q t --since 1d --reverse
 }
 
+# bats test_tags=release
 @test "a feed that pauses overnight, with an archive" {
 	overnight --archive A --keep-archive 1d
 	serve server t
@@ -266,6 +267,7 @@ recorded() { sc-log info t --json | jq -en "input | all(.outages[]; .kind != \"o
 	within_limits
 }
 
+# bats test_tags=release
 @test "--max-missed after an upgrade" {
 	interrupted 30 "$(</proc/sys/kernel/random/boot_id)" --source-cmd 'seq 3; exec sleep 999'
 	recorded '.outage_ms >= 30000'

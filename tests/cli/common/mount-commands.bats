@@ -242,8 +242,10 @@ try_readers() { # KIND [OPTION OF THE LOGS]...
 
 @test "no reader changes a file through bindfs" { try_readers bindfs; }
 
+# bats test_tags=release
 @test "no reader changes a file through sshfs" { try_readers sshfs; }
 
+# bats test_tags=release
 @test "no reader of a log with --force-network-fs changes a file through bindfs" { try_readers bindfs --force-network-fs; }
 
 @test "no reader of a log with --force-network-fs changes a file through sshfs" { try_readers sshfs --force-network-fs; }

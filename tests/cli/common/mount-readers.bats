@@ -56,9 +56,12 @@ beside_mount() { # KIND READER
 @test "reads through bindfs cost the host's appender no row" { beside_host bindfs; }
 @test "reads through sshfs cost the host's appender no row" { beside_host sshfs; }
 @test "a forced log is written on the host and read through bindfs" { beside_host bindfs --force-network-fs; }
+# bats test_tags=release
 @test "a forced log is written on the host and read through sshfs" { beside_host sshfs --force-network-fs; }
 @test "a forced log is written through bindfs and read on the host" { beside_mount bindfs host/t; }
+# bats test_tags=release
 @test "a forced log is written through sshfs and read on the host" { beside_mount sshfs host/t; }
+# bats test_tags=release
 @test "a forced log is written through bindfs and read by a second client" { beside_mount bindfs second/t; }
 @test "a forced log is written through sshfs and read by a second client" { beside_mount sshfs second/t; }
 
@@ -116,11 +119,13 @@ publishes_once() {
 	publishes_once remote/t
 }
 
+# bats test_tags=release
 @test "sc-serve --publish accepts producers after a forced log on sshfs has lost its index" {
 	mount_host sshfs remote
 	publishes_once remote/t
 }
 
+# bats test_tags=release
 @test "sc-serve --publish accepts producers after a forced log on a local disk has lost its index" { publishes_once host/t; }
 
 maps_index() { grep -q '/t/index\.mdb$' "/proc/$1/maps"; }
@@ -246,9 +251,12 @@ read_after_seal() { # KIND
 }
 
 @test "after a seal, the old listing of sshfs gives a true prefix or status 75" { read_after_seal sshfs; }
+# bats test_tags=release
 @test "after a seal, the old listing of a read-only sshfs gives a true prefix or status 75" { read_after_seal sshfs-ro; }
+# bats test_tags=release
 @test "after a seal, sshfs with dir_cache=no gives the rows" { read_after_seal sshfs-uncached; }
 @test "after a seal, bindfs gives the rows" { read_after_seal bindfs; }
+# bats test_tags=release
 @test "after a seal, a read-only bindfs gives the rows" { read_after_seal bindfs-ro; }
 
 @test "each way out of an old listing gives all rows: dir_cache=no, sc-serve, and verify on the host" {
@@ -373,6 +381,7 @@ has_all_rows_of_copy() {
 	has_all_rows_of_copy
 }
 
+# bats test_tags=release
 @test "an old rsync copy whose index.state is older than its journal is read and restored whole" {
 	rsync_with_old_record
 	age host/t
@@ -384,6 +393,7 @@ has_all_rows_of_copy() {
 	has_all_rows_of_copy
 }
 
+# bats test_tags=release
 @test "an rsync copy whose index.state lacks a single commit is read and restored whole" {
 	add t 1 8
 	rsync -a t host/
@@ -456,6 +466,7 @@ reports_damage() { # KIND
 }
 
 @test "real damage in a finished copy keeps its status through bindfs" { reports_damage bindfs; }
+# bats test_tags=release
 @test "real damage in a finished copy keeps its status through sshfs" { reports_damage sshfs; }
 
 @test "a finished copy or backup gives the results of its log through every mount" {
@@ -516,6 +527,7 @@ opens_at_most() {
 	opens_at_most $((segments + 2)) sc-log check remote/t
 }
 
+# bats test_tags=release
 @test "through a mount, tail, info and check open each segment of a copy or a backup once" {
 	many_segments t
 	age t
@@ -600,9 +612,13 @@ continues_or_gives_up() { # NAME COUNT
 }
 
 @test "every kind of follower gets new rows through bindfs" { follows bindfs; }
+# bats test_tags=release
 @test "every kind of follower gets new rows through a read-only bindfs" { follows bindfs-ro; }
+# bats test_tags=release
 @test "every kind of follower gets new rows through sshfs" { follows sshfs; }
+# bats test_tags=release
 @test "every kind of follower gets new rows through a read-only sshfs" { follows sshfs-ro; }
+# bats test_tags=release
 @test "every kind of follower gets new rows through sshfs with dir_cache=no" { follows sshfs-uncached; }
 
 @test "no follower waits for the cache of sshfs to expire" {
@@ -651,4 +667,5 @@ ends_followers() { # FUNCTION
 }
 
 @test "a log that is removed ends its followers through every mount" { ends_followers remove_log; }
+# bats test_tags=release
 @test "a log that is replaced ends its followers through every mount" { ends_followers replace_log; }

@@ -34,6 +34,7 @@ broker_stop() {
 	[[ $output == *--origin* && $(sc-log read t | wc -l) -eq 3 ]]
 }
 
+# bats test_tags=asan:release
 @test "sc-serve: --origin or a token lets a foreign origin publish" {
 	echo a-secret-of-the-test >tokens
 	for option in --origin=http://other.test '--origin=*' --token-file=tokens; do
@@ -43,6 +44,7 @@ broker_stop() {
 	[[ $(sc-log read t | wc -l) -eq 6 ]]
 }
 
+# bats test_tags=asan:release
 @test "sc-broker: a foreign origin needs --origin or a token to stop it" {
 	ready server sc-broker -l :0
 	handshake 403 /e "$foreign"
@@ -99,6 +101,7 @@ check_hosts() {
 	has server.err 'is not a host name'
 }
 
+# bats test_tags=asan:release
 @test "--host refuses other names" {
 	each_server check_hosts
 }

@@ -96,6 +96,7 @@ check_crowd() {
 	stop server
 }
 
+# bats test_tags=release
 @test "a TLS crowd that has not waited long is served, except for the clients that have left" {
 	self_signed server
 	suspended 1h sc-serve t --cert server.pem --key server.key
@@ -105,6 +106,7 @@ check_crowd() {
 	stop server
 }
 
+# bats test_tags=release
 @test "a crowd without TLS is served however long it has waited" {
 	self_signed server
 	suspended 100ms sc-serve t

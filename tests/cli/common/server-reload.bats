@@ -71,6 +71,7 @@ check_unusable() {
 	scrape 401 "$old"
 }
 
+# bats test_tags=asan:release
 @test "an unusable token file shows in the metrics or refuses with 503, until it is repaired" {
 	each_server check_unusable
 }
@@ -88,11 +89,13 @@ check_hangup() {
 
 secure_metric() { curl -fsS "${@:2}" "https://127.0.0.1:$port/metrics" | grep -xF "$1"; }
 
+# bats test_tags=asan:release
 @test "SIGHUP reads an unchanged token file, but not a pipe" {
 	self_signed one
 	each_server check_hangup
 }
 
+# bats test_tags=asan:release
 @test "a token file is read again after a failure that left it unchanged" {
 	with_tokens sc-serve t
 	prlimit --pid "$pid" --nofile=3:
@@ -103,6 +106,7 @@ secure_metric() { curl -fsS "${@:2}" "https://127.0.0.1:$port/metrics" | grep -x
 	wait_for unusable 0 "$new"
 }
 
+# bats test_tags=asan:release
 @test "sc-broker watches its file of admin tokens too" {
 	echo admin "$old" >admins
 	with_tokens sc-broker --no-state --admin-token-file admins

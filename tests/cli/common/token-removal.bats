@@ -87,6 +87,7 @@ has_ended() { send kept filler && sc_gone "${sc_pids[$1]}"; }
 	run -1 grep late kept-*.out
 }
 
+# bats test_tags=asan:release
 @test "without a valid line, a server refuses everyone with 503, and its clients return after the repair" {
 	readers gone
 	rm tokens
@@ -101,6 +102,7 @@ has_ended() { send kept filler && sc_gone "${sc_pids[$1]}"; }
 	wait_for receives gone kept repaired
 }
 
+# bats test_tags=asan:release
 @test "a typo in another line does not keep a removed token alive" {
 	readers kept once
 	readers gone once

@@ -62,6 +62,7 @@ add_many() {
 	survives_kills a
 }
 
+# bats test_tags=release
 @test "kills while it copies an archive" {
 	add_many
 	mkdir backup
@@ -69,6 +70,7 @@ add_many() {
 	survives_kills backup/a
 }
 
+# bats test_tags=release
 @test "kills while it follows a server" {
 	add_many
 	serve server a

@@ -54,6 +54,7 @@ is_quiet() { [[ -z $(losses) && ! -s capture.err ]]; }
 	is_quiet
 }
 
+# bats test_tags=release
 @test "a new time does not make the compressed file of the last row look deleted" {
 	seq 2 | gzip | aged 9 app.log.1.gz
 	: >app.log
@@ -90,6 +91,7 @@ is_quiet() { [[ -z $(losses) && ! -s capture.err ]]; }
 	[[ -z $(losses) ]]
 }
 
+# bats test_tags=release
 @test "a program that writes a file for each day is followed without FILE" {
 	seq 2 | aged 9 app_2024-01-08.log
 	follow
@@ -141,6 +143,7 @@ is_quiet() { [[ -z $(losses) && ! -s capture.err ]]; }
 	done
 }
 
+# bats test_tags=release
 @test "a link that is not updated hides no later file" {
 	seq 2 | aged 9 app.log.20240108
 	ln -s app.log.20240108 app.log
@@ -245,6 +248,7 @@ is_quiet() { [[ -z $(losses) && ! -s capture.err ]]; }
 	await_text expected
 }
 
+# bats test_tags=release
 @test "a held file does not stand in for the next file, which has the same output" {
 	local script
 
@@ -288,6 +292,7 @@ is_quiet() { [[ -z $(losses) && ! -s capture.err ]]; }
 	has_lines a
 }
 
+# bats test_tags=release
 @test "the NUL bytes of a hole are skipped in a compressed file too" {
 	{ head -c 600000 /dev/zero && echo a; } | gzip | aged 1 app.log.1.gz
 	write app.log b

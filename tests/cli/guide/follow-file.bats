@@ -204,6 +204,7 @@ rotate_at_once() {
 	[[ -z $(losses) && ! -s capture.err ]]
 }
 
+# bats test_tags=release
 @test "a file is not repeated when it is compressed, even if it has the time of the one before" {
 	write app.log a
 	rotate
@@ -313,6 +314,7 @@ rotate_at_once() {
 	[[ -z $(losses) ]]
 }
 
+# bats test_tags=release
 @test "a long line that is not UTF-8 has only its bytes" {
 	{ head -c 11000000 /dev/zero | tr '\0' '\351' && echo; } >app.log
 	record_rows 1
@@ -339,6 +341,7 @@ rotate_at_once() {
 	run -78 "${unstored[@]}" --count 1 --map '."$text" | capture("GET (?<path>.*)")' --resume-from t
 }
 
+# bats test_tags=release
 @test "a long line is divided, whatever its bytes cost in JSON" {
 	{
 		head -c 13000000 /dev/zero | tr '\0' '\1'

@@ -87,6 +87,7 @@ outdate_index() {
 	run -2 sc-log check remote/t
 }
 
+# bats test_tags=release
 @test "through a mount, verify finds a segment of another copy among more than 256" {
 	local segments
 

@@ -112,6 +112,7 @@ nightly() { monitor='' cron_jobs '20 0 * * *' TZ=JST-9; }
 	has got '"via"'
 }
 
+# bats test_tags=release
 @test "the job resumes after input that ends anywhere, even within a line" {
 	local size
 

@@ -13,10 +13,13 @@ setup() {
 teardown() { sc_teardown; }
 
 @test "01: record a feed" { follow_guide 01-record.md; }
+# bats test_tags=release
 @test "05: back up and restore" { follow_guide 05-backup.md; }
 @test "06: replay and SQL" { follow_guide 06-replay.md; }
+# bats test_tags=release
 @test "09: order books" { follow_guide 09-books.md; }
 
+# bats test_tags=release
 @test "recipes: import and export" {
 	follow_guide recipes.md 'Import old recordings' 'Lines that begin with a time' 'CSV files' 'Times without a zone' \
 		'Old log files' 'Join history to a live log' 'Load a day into Python'

@@ -33,6 +33,7 @@ teardown() { sc_teardown; }
 	[[ $(<alert.out) == 'BTC is at 200' ]]
 }
 
+# bats test_tags=release
 @test "04: failing scripts behave the same under sc-sub" {
 	{
 		sed '/^## /,$d' "$SC_ROOT/man/guide/04-scripts.md"

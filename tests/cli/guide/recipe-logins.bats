@@ -62,16 +62,19 @@ refuse_for_now() {
 	refuse_for_now aisstream '' '{"error":"concurrent connections per user exceeded"}'
 }
 
+# bats test_tags=release
 @test "alpaca" {
 	refuse_for_good alpaca '[{"T":"success","msg":"connected"}]' '[{"T":"error","code":402,"msg":"auth failed"}]'
 	refuse_for_now alpaca '[{"T":"success","msg":"connected"}]' '[{"T":"error","code":406,"msg":"connection limit exceeded"}]'
 }
 
+# bats test_tags=release
 @test "bybit-private" {
 	refuse_for_good bybit-private '' '{"success":false,"ret_msg":"Invalid apikey","op":"auth"}'
 	refuse_for_now bybit-private '' '{"success":false,"ret_msg":"Request expired","op":"auth"}'
 }
 
+# bats test_tags=release
 @test "centrifuge" {
 	refuse_for_good centrifuge '' '{"id":1,"error":{"code":109,"message":"token expired"}}'
 	refuse_for_now centrifuge '' '{"id":1,"error":{"code":100,"message":"internal server error"}}'
@@ -81,39 +84,47 @@ refuse_for_now() {
 	refuse_for_now discord '{"op":10,"d":{"heartbeat_interval":3600000}}' '{"op":9,"d":false}'
 }
 
+# bats test_tags=release
 @test "home-assistant" {
 	refuse_for_good home-assistant '{"type":"auth_required","ha_version":"2026.2.3"}' \
 		'{"type":"auth_invalid","message":"Invalid access token or password"}'
 }
 
+# bats test_tags=release
 @test "nats" {
 	refuse_for_good nats $'INFO {"auth_required":true}\r\n' $'-ERR \'Authorization Violation\'\r\n'
 	refuse_for_now nats $'INFO {"auth_required":true}\r\n' $'-ERR \'Authentication Timeout\'\r\n'
 }
 
+# bats test_tags=release
 @test "okx-private" {
 	refuse_for_good okx-private '' '{"event":"error","code":"60009","msg":"Login failed."}'
 	refuse_for_now okx-private '' '{"event":"error","code":"60006","msg":"Timestamp request expired"}'
 }
 
+# bats test_tags=release
 @test "phoenix" {
 	refuse_for_good phoenix '' '["1","1","room:lobby","phx_reply",{"status":"error","response":{"reason":"unauthorized"}}]'
 }
 
+# bats test_tags=release
 @test "polygon" {
 	refuse_for_good polygon '[{"ev":"status","status":"connected"}]' '[{"ev":"status","status":"auth_failed","message":"failed"}]'
 	refuse_for_now polygon '[{"ev":"status","status":"connected"}]' '[{"ev":"status","status":"max_connections","message":"many"}]'
 }
 
+# bats test_tags=release
 @test "socketio" {
 	refuse_for_good socketio '0{"sid":"a"}' '44{"message":"not authorized"}'
 }
 
+# bats test_tags=release
 @test "stomp" {
 	refuse_for_good stomp '' $'ERROR\nmessage:Bad CONNECT\n\nAccess refused'
 	refuse_for_now stomp '' $'ERROR\nmessage:Bad CONNECT\n\nconnection limit is reached'
 }
 
+# bats test_tags=release
 @test "supabase" {
 	refuse_for_good supabase '' '{"event":"phx_reply","payload":{"status":"error","response":{"reason":"InvalidJWTToken: expired"}}}'
 }

@@ -68,11 +68,13 @@ trials() { # CONSUMER
 	trials in_python
 }
 
+# bats test_tags=release
 @test "a Node consumer gets the row on which it died again" {
 	command -v node >/dev/null || skip 'needs node'
 	trials in_node
 }
 
+# bats test_tags=release
 @test "a shell consumer gets the row on which it died again" {
 	trials in_shell
 }
@@ -103,6 +105,7 @@ trials() { # CONSUMER
 	[[ $(<c) == 0 && $(wc -l <got) -gt 1 ]]
 }
 
+# bats test_tags=release
 @test "nor does one whose small buffer ends with a line" {
 	seq -f '"%057.0f"' 9 | sc-log append -q --create even
 	sc-log read even --cursor c | dd bs=128 count=1 status=none >got

@@ -40,6 +40,7 @@ kills() { python3 "$SC_TESTS/cli/readers/writer_kills.py" "${SC_ROUNDS:-6}" "$@"
 	kills sc-serve
 }
 
+# bats test_tags=release
 @test "no row is lost when sc-pub or sc-streams is killed" {
 	kills sc-streams
 }
@@ -59,6 +60,7 @@ kills() { python3 "$SC_TESTS/cli/readers/writer_kills.py" "${SC_ROUNDS:-6}" "$@"
 	done
 }
 
+# bats test_tags=release
 @test "so it does at the last row of a run, and the next run repeats nothing" {
 	add 1 1
 	run -79 bash -c 'sc-log read src --cursor c | sc-log append -q --pairs --if-next 9 copy'
@@ -110,6 +112,7 @@ kills() { python3 "$SC_TESTS/cli/readers/writer_kills.py" "${SC_ROUNDS:-6}" "$@"
 	(($(syncs) * 32768 < $(sc-log read copy | wc -c)))
 }
 
+# bats test_tags=release
 @test "so it does if the reader runs as another user" {
 	[[ $EUID -eq 0 ]] || skip 'needs root'
 	add 1 60000

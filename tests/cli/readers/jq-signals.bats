@@ -91,6 +91,7 @@ record() {
 	sc-log check --levels t
 }
 
+# bats test_tags=release
 @test "with --log, a stop reads the backlog in the socket" {
 	seq 15 >messages
 	start feed "$SC_TESTS/lib/peer.py" run 'until [ -s pid ]; do sleep 0.02; done; kill $(cat pid)' \
@@ -127,6 +128,7 @@ check_interruption() {
 	(($(date -d "$began" +%s%6N) < sent_us))
 }
 
+# bats test_tags=release
 @test "with --log, interrupted messages lie in the next outage, also on another node" {
 	replication_setup
 	check_interruption t

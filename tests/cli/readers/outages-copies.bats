@@ -124,6 +124,7 @@ stored() { # LOG TEXT: each outage as OFFSET:ENDED_MINUTE
 	same before t/outages.jsonl
 }
 
+# bats test_tags=release
 @test "replicas get an outage with the next row, even that of a later run" {
 	replication_setup
 	{ pairs 1 && outage 1 2 2 && pairs 2 3 && outage 3 4 4; } | lead a --create --mirror --batch-rows 1
@@ -133,6 +134,7 @@ stored() { # LOG TEXT: each outage as OFFSET:ENDED_MINUTE
 	same a/t/outages.jsonl b/t/outages.jsonl
 }
 
+# bats test_tags=release
 @test "a replica that reads rows from the archive gets their outages, or a warning" {
 	replication_setup
 	mkdir archive

@@ -56,6 +56,7 @@ all_give() { for reader in read_log catchup sub; do gives "$1" "$reader" "${@:2}
 	[[ $(head -n 1 out) == '{"sc_outage":{"kind":"disconnect","began":"2023-11-14T22:13:41.000000Z","ended":"2023-11-14T22:13:49.000000Z","next_offset":3}}' ]]
 }
 
+# bats test_tags=release
 @test "outages fall between the rows of one large commit" {
 	seq 10 50000 | sc-log append -q t
 	record '"gap", 91, 92, '{10,11,999,1000,25001,50000}
@@ -238,12 +239,14 @@ merged() { "$@" --outages | jq -r 'if type == "array" then "\(.[0])\(.[1])" else
 	[[ $(xargs <<<"$output") == 't u t t' ]]
 }
 
+# bats test_tags=release
 @test "a merge that ends inside an outage gives it, whichever operand its log is" {
 	add_second_log
 	[[ $(merged sc-catchup t u --until $((EPOCH + 26))) == 't1 u1 t2 t:disconnect u2' ]]
 	[[ $(merged sc-catchup u t --until $((EPOCH + 26))) == 't1 u1 t2 t:disconnect u2' ]]
 }
 
+# bats test_tags=release
 @test "a follower of several logs gives their new outages, and names a log that has no record" {
 	sc-log create u
 	start follower sc-log read -f u t --since $((EPOCH + 90)) --outages

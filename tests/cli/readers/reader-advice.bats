@@ -116,7 +116,9 @@ check_reader() {
 }
 
 @test "the table holds for sc-log read" { check_reader read 'sc-log read '; }
+# bats test_tags=release
 @test "the table holds for sc-log tail" { check_reader tail 'sc-log tail '; }
+# bats test_tags=release
 @test "the table holds for sc-catchup" { check_reader catchup 'sc-catchup --archive none '; }
 @test "the table holds for sc-sub" { check_reader sub "sc-sub --until-end $url/"; }
 

@@ -233,6 +233,7 @@ readers_agree() {
 	readers_agree
 }
 
+# bats test_tags=release
 @test "a trim into a gap" {
 	build mirror
 	trim 50
@@ -474,6 +475,7 @@ displace() { sc-log restore -q other/t --archive archive >/dev/null 2>&1; }
 	readers_agree
 }
 
+# bats test_tags=release
 @test "a piece deleted at the boundary" {
 	build none --ship
 	trim 7

@@ -72,6 +72,7 @@ compare() { # [SC-SUB OPTION...]; each case is the number of rows, then the opti
 	compare
 }
 
+# bats test_tags=release
 @test "--catch-up with evicted rows" {
 	evict
 	serve server --no-replay-archive t

@@ -15,6 +15,7 @@ teardown() { sc_teardown; }
 	"$SC_TESTS/queries/filters.py" "${SC_FILTER_SEEDS:-1}"
 }
 
+# bats test_tags=release
 @test "a plain comparison is right on the real recordings" {
 	local feed values limit
 

@@ -98,6 +98,7 @@ selects() {
 	done
 }
 
+# bats test_tags=release
 @test "statistics do not hide a placeholder from a negated ordering" {
 	echo '{"type":"object","properties":{"p":{"type":"string"},"n":{"type":"integer"}}}' >schema.json
 	sc-log create s --schema schema.json

@@ -115,6 +115,7 @@ skips() {
 	[[ ${#lines[@]} -eq 2 && $stderr == *'skipped 2 of 3 segments, and 200 rows'* ]]
 }
 
+# bats test_tags=release
 @test "parts of a large segment are skipped" {
 	seq 3500 | sed "s/.*/{\"n\":&,\"s\":\"$(printf '%01000d' 0)\"}/; 2500s/2500/null/" | sc-log append -q t
 	sc-seal -q t --force --archive backup

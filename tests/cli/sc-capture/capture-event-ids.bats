@@ -81,6 +81,7 @@ start_replaying_feed() {
 	check_missed
 }
 
+# bats test_tags=asan:release
 @test "--envelope --resume .id declares that a feed with other ids replays" {
 	responses 'a=1 b=2' 'c=3'
 	record -n 2 --envelope --resume .id
@@ -105,6 +106,7 @@ start_replaying_feed() {
 	holds 1 2 3
 }
 
+# bats test_tags=asan:release
 @test "an equal id, a greeting, a snapshot or a constant id is neither dropped nor evidence" {
 	responses '1 2' '2=9'
 	record -n 2
@@ -124,6 +126,7 @@ start_replaying_feed() {
 	run ! is_confirmed
 }
 
+# bats test_tags=asan:release
 @test "an edited map continues after the last event, and so does the former one" {
 	start_replaying_feed
 	seq 9 >events
@@ -135,6 +138,7 @@ start_replaying_feed() {
 	holds 1 2 3 4 5 6 7 8 9
 }
 
+# bats test_tags=asan:release
 @test "an edited map waits for a capture that is ending, but --for leaves it time to record" {
 	start_replaying_feed
 	seq 2 >events
@@ -157,6 +161,7 @@ start_replaying_feed() {
 	wait_for holds 1 2 30 100 200 300
 }
 
+# bats test_tags=asan:release
 @test "two maps that record at once keep separate ids, in whichever order they start" {
 	start_replaying_feed
 	seq 2 >events
@@ -170,6 +175,7 @@ start_replaying_feed() {
 	holds 1 2 10 20 30 3
 }
 
+# bats test_tags=release, asan:release
 @test "a map whose position was taken over still has it, if it starts beside the new one" {
 	start_replaying_feed
 	seq 4 >events
@@ -194,6 +200,7 @@ start_replaying_feed() {
 	sent_ids "${ids[@]}"
 }
 
+# bats test_tags=asan:release
 @test "a server that recovers just when the id is omitted gets it again, and nothing is stored twice" {
 	responses '1 2 3' 500! 500! '1 2 3 4 5' '4 5'
 	record -n 3
@@ -204,6 +211,7 @@ start_replaying_feed() {
 	run ! has_reset
 }
 
+# bats test_tags=asan:release
 @test "error events keep the id, however long they last" {
 	for count in 1 2 3 4 5 6; do
 		local errors=()
@@ -230,6 +238,7 @@ start_replaying_feed() {
 	run ! has_reset
 }
 
+# bats test_tags=release, asan:release
 @test "runs that each end at the error also give up an id that is refused" {
 	responses 'old=1' error error 2 error error 2
 	record -n 1
@@ -239,6 +248,7 @@ start_replaying_feed() {
 	holds 1 no no no no 2
 }
 
+# bats test_tags=asan:release
 @test "if nothing follows the stored id, the notice names it, and its command records again" {
 	start_replaying_feed
 	seq 7 8 >events

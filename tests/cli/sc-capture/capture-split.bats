@@ -42,6 +42,7 @@ resumes_before_the_message() {
 	resumes_before_the_message
 }
 
+# bats test_tags=release
 @test "also with ordered cursors and an interval" {
 	resumes_before_the_message --resume-ordered --commit-interval 1s
 }

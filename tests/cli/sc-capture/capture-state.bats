@@ -85,7 +85,7 @@ expire() {
 	has b/t/outages.jsonl '5 follows 1'
 }
 
-# bats test_tags=long
+# bats test_tags=release
 @test "replicas get more gaps than fit in a commit as merged ones" {
 	replication_setup
 	run -1 sc-capture -q --log a/t --store "$store" --sequence . --map 'select(. == 1 or . == 60001)' \

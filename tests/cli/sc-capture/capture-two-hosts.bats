@@ -82,6 +82,7 @@ pause_after_commit() {
 	is_consistent
 }
 
+# bats test_tags=release
 @test "nor after a kill during a disconnect, which the leader itself lists" {
 	stand_by b
 	stop feed

@@ -28,6 +28,7 @@ numbered() { # FIRST LAST [FORMAT]
 	[[ $output == '{"l":[{"b":1,'* ]]
 }
 
+# bats test_tags=release
 @test "the cursor and a replay are recognized in the overflow column" {
 	sc-log append --create --evolve log <<<'{"litelink_offset":1}'
 	feed text '{"n":1}' next text '{"n":1}' text '{"n":2}'
@@ -39,6 +40,7 @@ numbered() { # FIRST LAST [FORMAT]
 	saw asked '/?c=0' '/?c=1'
 }
 
+# bats test_tags=release
 @test "an overflow column may have any name, which the feed may use too" {
 	echo '{"properties":{"n":{"type":"integer"},"rest":{"x-sc-type":"overflow"}}}' >schema
 	printf '%s\n' '{"n":1,"x":1}' '{"n":2,"rest":{"x":1}}' '{"n":3}' >replay
@@ -64,6 +66,7 @@ numbered() { # FIRST LAST [FORMAT]
 	done
 }
 
+# bats test_tags=release
 @test "a long replay of opaque cursors is reported when it reaches known rows" {
 	numbered 1 17000 '"t%.0f"' | sc-log append -q --create log
 	numbered 616 17001 '"t%.0f"' >replay
@@ -96,6 +99,7 @@ numbered() { # FIRST LAST [FORMAT]
 	[[ ${lines[1]} == *'"a"'* ]]
 }
 
+# bats test_tags=release
 @test "late rows within the window of a long log are no rewind" {
 	numbered 1 20000 | grep -v 19990 | sc-log append -q --create log
 	numbered 19990 20001 >replay
@@ -184,6 +188,7 @@ interleaved() { # three keys, with numbers above 2^53
 	run -0 capture "$url/?c={cursor}" -n 4 --sequence . --resume .
 }
 
+# bats test_tags=release
 @test "--sequence tracks 100,000 keys, and warns once of more" {
 	seq 100002 >keys
 	feed file keys

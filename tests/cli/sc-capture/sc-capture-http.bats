@@ -40,6 +40,7 @@ list='text/event-stream, application/x-ndjson, */*;q=0.1'
 	[[ $output == *'--resume cannot send its cursor'* ]]
 }
 
+# bats test_tags=asan:release
 @test "a whole last line is stored, and is the next cursor; 204 ends the capture" {
 	feed http "$jsonl"'{"n":1}' next http "HTTP/1.1 204 No Content$end"
 	capture --data '{"after":{cursor}}' --resume .n --log t
@@ -60,6 +61,7 @@ list='text/event-stream, application/x-ndjson, */*;q=0.1'
 	saw 'request \(Upgrade\|Accept\):' websocket '*/*'
 }
 
+# bats test_tags=asan:release
 @test "events that answer an upgrade are requested again if there is a cursor for Last-Event-ID" {
 	feed http "$sse"$'data: 9\n\n' next http "$sse"$'data: 2\n\n'
 	prints <(echo 2) capture --resume . --resume-start 1 -n 1
@@ -78,6 +80,7 @@ list='text/event-stream, application/x-ndjson, */*;q=0.1'
 	saw 'request \(Upgrade\|Accept\):' websocket "$list" "$list" text/event-stream "$list" websocket "$list" text/event-stream
 }
 
+# bats test_tags=asan:release
 @test "if every request fails, the first refusal counts; a WebSocket or the user's Accept gets no other" {
 	feed http "HTTP/1.1 403 No$end"$'{\n  "why": "expired"\n}\n' next http "HTTP/1.1 500 Oops$end" next http "HTTP/1.1 404 No$end"
 	run -77 capture
@@ -100,12 +103,14 @@ list='text/event-stream, application/x-ndjson, */*;q=0.1'
 	prints <(echo 3) capture "${url/http/ws}" --sse -n 1
 }
 
+# bats test_tags=asan:release
 @test "a response that is cut off before its first line does not decide the kind of feed" {
 	feed http "$ok"$'application/json\r\nContent-Length: 99'"$end"'{"err' next http "$jsonl"$'1\n'
 	prints <(echo 1) capture -n 1
 	saw 'request Upgrade:' websocket websocket
 }
 
+# bats test_tags=asan:release
 @test "a document is no feed unless its type is requested, and its POST is not repeated" {
 	feed http "$json"$'{\n "a": 1\n}\n' next http "$json" next http "${json}secret" next http "$json{}" \
 		next http "$ok"$'application/json\r\nContent-Length: 4'"$end"$'[1]\n'
@@ -120,6 +125,7 @@ list='text/event-stream, application/x-ndjson, */*;q=0.1'
 	prints <(echo '[1]') capture --header 'Accept: application/json' -n 1
 }
 
+# bats test_tags=asan:release
 @test "one line of an undeclared type is a document, however its response ends" {
 	local chunked=$ok$'application/json\r\nTransfer-Encoding: chunked'$end n=0
 
@@ -134,6 +140,7 @@ list='text/event-stream, application/x-ndjson, */*;q=0.1'
 	done
 }
 
+# bats test_tags=asan:release
 @test "a first line is recorded if its response stays open, also by a capture that ends at once" {
 	start watch python3 -uc 'import socket, sys
 server = socket.create_server(("127.0.0.1", 0))
@@ -150,6 +157,7 @@ while True:
 	prints <(echo '[1,[1]]') sc-log read t
 }
 
+# bats test_tags=asan:release
 @test "201 opens a stream only if its type says so, and --exit-on-close 1000 posts once" {
 	feed http "${sse/200/201}"$'data: 1\n\n' next http "${json/200/201}"$'{"id":1}\n'
 	prints <(echo 1) capture --data a --exit-on-close 1000 --retry 0
@@ -168,6 +176,7 @@ while True:
 	saw 'request \(Range\|After\|Last-Event-ID\):' 'entries=s=1;i=2' 's=1;i=2' '{cursor}' '{cursor}'
 }
 
+# bats test_tags=asan:release
 @test "JSON is never read in place of server-sent events" {
 	server events http "$sse"$'data: 1\n\n' next http "$json"$'"maintenance"\n' next http "$sse"$'data: 2\n\n'
 	prints <(seq 2) capture --sse --header 'Accept: application/json' -n 2
@@ -195,6 +204,7 @@ while True:
 	run ! grep -E 'GET|Upgrade|Last-Event-ID' feed.out
 }
 
+# bats test_tags=asan:release
 @test "only 303 turns a POST into a GET, and a reconnect posts again" {
 	feed http "HTTP/1.1 301 $moved /a$end" next http "HTTP/1.1 307 $moved /b$end" \
 		next http "HTTP/1.1 303 $moved /c$end" next http "$sse"$'id: 7\ndata: 1\n\n'
@@ -205,6 +215,7 @@ while True:
 	saw 'request Last-Event-ID:' 7
 }
 
+# bats test_tags=asan:release
 @test "--data is not logged, and reaches another origin only if the user names it" {
 	server other http "$jsonl"$'1\n'
 	local other=$url
@@ -218,6 +229,7 @@ while True:
 	has other.out 'body key=hunter2'
 }
 
+# bats test_tags=asan:release
 @test "mistakes with --data name their remedy" {
 	feed http "HTTP/1.1 415 Unsupported$end" next http "HTTP/1.1 405 Not Allowed$end"
 	run -69 capture --data x
@@ -243,6 +255,7 @@ while True:
 	[[ $output == *'--poll has no effect without --store'* ]]
 }
 
+# bats test_tags=asan:release
 @test "lines that only begin like a document are all recorded" {
 	feed http "$jsonl"$'{"cut\n[1]\n[2]'
 	run -0 capture --exit-on-close 1000
@@ -256,12 +269,14 @@ capture_unfinished() { # BODY
 	start capture sc-capture "http://127.0.0.1:$(sed -n 's/.*listening on .*://p' server.err)/" --header 'Accept: application/x-ndjson'
 }
 
+# bats test_tags=asan:release
 @test "lines that cannot be a document do not wait for the end of the response" {
 	capture_unfinished $'[1,\n{"a":1}\r\n{"a":2}\n'
 	wait_for lines capture.out 3
 	[[ $(paste -sd ' ' capture.out) == '{"$text":"[1,"} {"a":1} {"a":2}' ]]
 }
 
+# bats test_tags=asan:release
 @test "plain text that begins with a bracket does not wait" {
 	capture_unfinished $'[INFO] hi\n'
 	wait_for lines capture.out 1
@@ -277,6 +292,7 @@ capture_unfinished() { # BODY
 	[[ $output == *'"plain text"}' ]]
 }
 
+# bats test_tags=asan:release
 @test "a Retry-After that is a Unix time ends the ban then, and one in the past delays nothing" {
 	local banned=$'HTTP/1.1 429 Too Many Requests\r\nRetry-After: ' until_s=$((EPOCHSECONDS + 2))
 

@@ -151,7 +151,6 @@ checksums() { find "$@" -type f ! -name '*lock*' -exec cksum {} + | sort; }
 	has skipped '{"n":201}'
 }
 
-# bats test_tags=asan:long
 @test "recordings with their own heartbeats are declined, until --fill-key ignores those" {
 	map=$HEARTBEATS record c 1-600
 	gives '1-200 221-400 411-600' a --fill c
@@ -161,7 +160,6 @@ checksums() { find "$@" -type f ! -name '*lock*' -exec cksum {} + | sort; }
 	completes 1-600 a --fill c --fill-key 'select(.beat | not)'
 }
 
-# bats test_tags=asan:long
 @test "heartbeats that only the first log has leave its outage missed, until --fill-key ignores them" {
 	map=$HEARTBEATS record c 1-200 221-600
 	remains 'missed 200-221' c --fill b
@@ -476,7 +474,6 @@ marks() {
 		sc-catchup a --fill c --outages --exec-rows 150 --exec '{ cat; echo "$SC_OUTAGE"; } | jq -c ".sc_outage? // ."'
 }
 
-# bats test_tags=asan:long
 @test "--outages prints declined, unconfirmed and open periods, whatever the time of the run" {
 	map=$HEARTBEATS record beating 1-600
 	marks 'missed 200-221 221 missed 400-411 411' a --fill beating --until "$(at 500)"

@@ -177,6 +177,7 @@ rows() {
 	[[ $output == '[3,0]' ]]
 }
 
+# bats test_tags=release
 @test "an archive in S3 is merged and paced, and its failure ends the merge" {
 	s3_mock
 	mkdir -p s3/bucket

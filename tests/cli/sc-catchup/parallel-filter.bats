@@ -89,6 +89,7 @@ pick() {
 	done
 }
 
+# bats test_tags=release
 @test "a catch inside first gives the same in every run" {
 	agree --filter '[first(try .n catch .), .pad]' --payload
 }
@@ -113,6 +114,7 @@ pick() {
 	wait_for has reader.out "[$(head -n 1 cursor),"
 }
 
+# bats test_tags=release
 @test "a signal ends a replay while a thread is in nested loops over a small row" {
 	local loops='del(.pad) | reduce (.a[] as $x | .a[] as $y | .a[]) as $z (.n; .)'
 

@@ -52,6 +52,7 @@ agree() { # ARGUMENT...
 	grep -q "on row '17000'" got
 }
 
+# bats test_tags=release
 @test "libjq gives the same results on several cores" {
 	agree --where '.data.e | tostring | test("^[12]{1}$")'
 	grep -q "on row '17000'" got
@@ -106,6 +107,7 @@ agree() { # ARGUMENT...
 	(($(nproc) == 1)) || grep CLONE_THREAD calls
 }
 
+# bats test_tags=release
 @test "a merge of more logs than there are buffers has every row in order" {
 	local logs=()
 

@@ -43,6 +43,7 @@ hold() {
 	sc-catchup --archive none new/t | cmp - expected
 }
 
+# bats test_tags=release
 @test "a verification requests later segments too, and gives the hash of the local rows" {
 	make_archive 8 60
 	hold 3 6
@@ -60,6 +61,7 @@ hold() {
 	[[ $output == *"${segments[6]}"* ]]
 }
 
+# bats test_tags=release
 @test "large segments are read and restored in chunks" {
 	make_archive 3 1600
 	sc-catchup "$archive" | cmp - expected
@@ -99,6 +101,7 @@ hold() {
 	[[ $output == "$(head -35 expected)" ]]
 }
 
+# bats test_tags=release
 @test "shipped rows are read ahead too" {
 	sc-log create t
 	for row in {1..6}; do

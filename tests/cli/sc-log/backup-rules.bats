@@ -50,6 +50,7 @@ first() { sc-log info --json "$1" | jq .first; }
 	run -65 sc-log backup t later/t
 }
 
+# bats test_tags=release
 @test "a damaged journal is copied after reindex" {
 	for from in 1 101 201; do
 		seq $from $((from + 99)) | sc-log append -q --create t
@@ -167,6 +168,7 @@ spares_backup() {
 	done
 }
 
+# bats test_tags=release
 @test "a recorded limit spares the backup of a replica until it gets another row" {
 	[[ -f ${SC_SLATEDB:-} ]] || skip "SlateDB is missing; run make slatedb"
 	mkdir bucket
@@ -306,6 +308,7 @@ leaves_foreign_object() {
 
 @test "a damaged object in an offset gap is another copy's" { leaves_foreign_object truncate -s 0; }
 
+# bats test_tags=release
 @test "a missing object in an offset gap is another copy's" { leaves_foreign_object rm; }
 
 @test "a backup does not take a lost first segment for a trimmed one" {

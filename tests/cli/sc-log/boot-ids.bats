@@ -81,10 +81,13 @@ share_log() {
 
 @test "a capture has another boot id" { share_log capture; }
 
+# bats test_tags=release
 @test "a server has another boot id" { share_log server; }
 
+# bats test_tags=release
 @test "sc-seal has another boot id" { share_log sealer; }
 
+# bats test_tags=release
 @test "a consumer has another boot id" { share_log consumer; }
 
 @test "a read-only follower has another boot id" { share_log follower; }

@@ -51,6 +51,7 @@ type_of() { sc-log info --json t | jq -r ".schema.properties.$1 | .\"x-sc-type\"
 	diff <(sc-log info --json together | jq .schema) <(sc-log info --json t | jq .schema)
 }
 
+# bats test_tags=release
 @test "every row of a batch may have a new key" {
 	mapfile -t rows < <(seq -f '{"k%g":1}' 160)
 	put "${rows[@]}"

@@ -44,6 +44,7 @@ shipped_rows() { sc-catchup A/t | wc -l; }
 	[[ $(shipped_rows) == 10 ]]
 }
 
+# bats test_tags=release
 @test "so does the one after a shipment that was killed" {
 	sc-seal t -A A --ship
 	rows
@@ -54,6 +55,7 @@ shipped_rows() { sc-catchup A/t | wc -l; }
 	[[ $(shipped_rows) == 10 ]]
 }
 
+# bats test_tags=release
 @test "so does the one after a shipment that failed at its start" {
 	local wrong=(sc-seal t -A A --ship --metrics-file missing/metrics)
 
@@ -67,6 +69,7 @@ shipped_rows() { sc-catchup A/t | wc -l; }
 	[[ $(shipped_rows) == 10 ]]
 }
 
+# bats test_tags=release
 @test "after a run has failed at its table, the advised command ships and builds it" {
 	sc-seal t -A A --ship --force
 	SC_DUCKDB=/missing run ! sc-seal t -A A --ship --table
@@ -143,6 +146,7 @@ shipped_rows() { sc-catchup A/t | wc -l; }
 	verdict 0 0 ''
 }
 
+# bats test_tags=release
 @test "a table's failure is cleared although the archive's table was completed before it" {
 	sc-seal t --force -A A --table || skip 'needs DuckDB'
 	rows
@@ -358,6 +362,7 @@ retries_in_vain() {
 	retries_in_vain sc-log read t -f
 }
 
+# bats test_tags=release
 @test "an sc-sub whose retries keep failing is critical" {
 	serve server t
 	retries_in_vain sc-sub "ws://127.0.0.1:$port/t"
@@ -374,6 +379,7 @@ retries_in_vain() {
 	verdict 0 2 consumer
 }
 
+# bats test_tags=release
 @test "an sc-seal that cannot start does not hide one that was killed" {
 	sc-seal t --force -A A
 	rows
@@ -428,6 +434,7 @@ fails_to_start() {
 	fails_to_start sc-catchup t
 }
 
+# bats test_tags=release
 @test "an sc-sub that cannot start has failed" {
 	serve server t
 	fails_to_start sc-sub "ws://127.0.0.1:$port/t" --until-end

@@ -14,6 +14,7 @@ agrees() { TZ=$1 python3 -B "$BATS_TEST_DIRNAME/import_recordings.py" "${@:2}" 3
 
 @test "generated recordings, east of UTC" { agrees Asia/Kolkata; }
 
+# bats test_tags=release
 @test "real recordings, west of UTC" {
 	[[ -n ${SC_FEEDS-} ]] || skip 'SC_FEEDS is not set'
 	tar --zstd -xf "$SC_FEEDS/recorded.tar.zst"

@@ -131,6 +131,7 @@ reads_true_times() { # LAST COMMAND...
 	[[ $(sc-log read -q early/t --since "$(time_of 40)" --until now --payload) == '{"n":41}' ]]
 }
 
+# bats test_tags=release
 @test "a server that has read the archive finds its rows by their corrected times" {
 	spoil
 	seal --force
@@ -145,6 +146,7 @@ reads_true_times() { # LAST COMMAND...
 	[[ $(sc-sub "$url/t" --since "$start_us" --until-end | span) == '[21,30]' ]]
 }
 
+# bats test_tags=release
 @test "tables get the corrected times" {
 	future() { sc-sql "$1" "SELECT count(*) n, sum((streamcast_ts > ${EPOCHREALTIME/./})::int)::int f FROM log"; }
 
@@ -292,6 +294,7 @@ spoil_store() {
 	[[ $(first_in_store) == 4 ]]
 }
 
+# bats test_tags=release
 @test "a replica that lacks the correction accepts an archive from which its rows have expired" {
 	replication_setup
 	spoil_store
@@ -305,6 +308,7 @@ spoil_store() {
 	sc-seal lagging/t --archive archive
 }
 
+# bats test_tags=release
 @test "a log whose store is dated in the future moves to a new one, as sc-cluster(7) says" {
 	replication_setup
 	echo 1 | shifted "$YEAR" sc-log append --quiet --create --store "$store" a/t

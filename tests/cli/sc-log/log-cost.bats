@@ -120,6 +120,7 @@ directory_has_settled() { (($(stat -c %Z t/sealed) + 2 <= EPOCHSECONDS)); }
 	(($(grep -c 'sealed"' calls) < 10))
 }
 
+# bats test_tags=release
 @test "a large log uploads its new segments, and an old one that the archive has lost" {
 	mkdir memory
 	mount -t tmpfs none memory 2>/dev/null || skip 'cannot mount'
@@ -131,6 +132,7 @@ directory_has_settled() { (($(stat -c %Z t/sealed) + 2 <= EPOCHSECONDS)); }
 	diff -r t/sealed memory/t/sealed
 }
 
+# bats test_tags=release
 @test "a file that is deleted while a large log is being sealed is noticed" {
 	strace -o /dev/null true || skip 'needs strace'
 	aged t 4200

@@ -124,6 +124,7 @@ drifts() {
 	[[ $(sc-log read t --payload | jq -s '[.. | numbers] | add') == 1200 ]]
 }
 
+# bats test_tags=release
 @test "log.json stays bounded when every row has a new key" {
 	jq -nc 'range(2000) | {"k\(.)": 1, ("o\(. % 5)"): {"k\(.)": 1}}' | sc-log append -q --create --evolve t 2>notes
 	(($(stat -c %s t/log.json) < 2000000))
@@ -142,6 +143,7 @@ drifts() {
 	sc-log verify t
 }
 
+# bats test_tags=release
 @test "every sample of objects has a schema that stores its values" {
 	sampled '{"t":1,"l":[[1,"Buy"]],"n":18446744073709551616,"streamcast_ts":7,"":1}' '{"t":"x"}'
 	run -0 sc-log read t --payload --to 1

@@ -140,6 +140,7 @@ harm_each() {
 	equal "$(grep unlisted files)" 'stranger --- unlisted'
 }
 
+# bats test_tags=release
 @test "a damaged record of a table or of a shared archive is reported" {
 	[[ -f ${SC_DUCKDB:-} && -f ${SC_SLATEDB:-} ]] || skip "DuckDB or SlateDB is missing"
 	mkdir bucket
@@ -161,6 +162,7 @@ harm_each() {
 	done
 }
 
+# bats test_tags=release
 @test "a restored log that has built no table yet gets its settings from the archive again" {
 	[[ -f ${SC_DUCKDB:-} ]] || skip "DuckDB is missing"
 	echo '{"n":1}' | sc-log append -q --create t

@@ -86,6 +86,7 @@ healed() {
 	done
 }
 
+# bats test_tags=release
 @test "a truncated segment is accepted once, also the first, and heals" {
 	for first in 1 101; do
 		rm -rf t
@@ -139,6 +140,7 @@ healed() {
 	accept
 }
 
+# bats test_tags=release
 @test "a missing journal is accepted once, and heals" {
 	journals
 	mv t/journal/*101.journal .
@@ -199,6 +201,7 @@ healed() {
 	continues_without 301 400
 }
 
+# bats test_tags=release
 @test "a truncated active journal stops neither appends nor reading" {
 	journals
 	add 401 410

@@ -113,6 +113,7 @@ teardown() { sc_teardown; }
 	[[ $(kept forever) == '0 3' && $(kept short) == '1 1' ]]
 }
 
+# bats test_tags=release
 @test "a change of the limits goes through the leader to every replica" {
 	replication_setup
 	sc-log attach --store "$store" a/t
@@ -162,6 +163,7 @@ seen_ahead() {
 	(($(stamp a) == 8000000000000002))
 }
 
+# bats test_tags=release
 @test "the stamp of unchanged limits reaches every replica" {
 	replication_setup
 	sc-log attach --store "$store" a/t

@@ -53,6 +53,7 @@ reports_loss() {
 	sc-log check d/t
 }
 
+# bats test_tags=release
 @test "a symbolic link is changed" {
 	ln -s d link
 	copy_too_early link
@@ -60,6 +61,7 @@ reports_loss() {
 	reports_loss 2 2 link/t
 }
 
+# bats test_tags=release
 @test "the copy is mounted over the path" {
 	copy_too_early
 	mount --bind new d || skip "cannot mount"
@@ -67,6 +69,7 @@ reports_loss() {
 	reports_loss 2 2
 }
 
+# bats test_tags=release
 @test "a Btrfs snapshot is rolled back" {
 	truncate -s 128M image
 	mkfs.btrfs -q image
@@ -90,6 +93,7 @@ reports_loss() {
 	reports_loss 2 2
 }
 
+# bats test_tags=release
 @test "older files replace the log's" {
 	copy_too_early
 	rsync -aI new/t/ d/t/

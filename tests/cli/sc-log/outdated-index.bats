@@ -52,6 +52,7 @@ each_reader_has() {
 	each_reader_has 6
 }
 
+# bats test_tags=release
 @test "readers find many commits, in several journals" {
 	add t 1 3 --journal-size 4K
 	keep_index
@@ -67,6 +68,7 @@ each_reader_has() {
 	each_reader_has 6
 }
 
+# bats test_tags=release
 @test "a seal of rows that the index has is not taken for damage" {
 	add t 1 6
 	keep_index

@@ -42,6 +42,7 @@ append_rows() {
 	[[ $(sc-log read b/t) == $'[1,"first"]\n[2,"second"]' ]]
 }
 
+# bats test_tags=release
 @test "sc-serve keeps leading, and a producer's retry is stored once" {
 	sc-log create --store "$store" a/t
 	node a
@@ -51,6 +52,7 @@ append_rows() {
 	has a.err 'transient 409'
 }
 
+# bats test_tags=release
 @test "sc-streams opens its store again, and a retry is stored once" {
 	local address
 
@@ -77,6 +79,7 @@ append_rows() {
 	[[ -z $(find s3 -type f) ]]
 }
 
+# bats test_tags=release
 @test "a store on such a server can be followed, and written again after it is copied to another" {
 	append_rows
 	s3_rules '{"if_match":"unquoted"}'

@@ -377,6 +377,7 @@ fork_history() { # ROW OPTION...
 	refused 78 'a schema or setting' sc-log replicate --once --store "$store" a/t
 }
 
+# bats test_tags=release
 @test "a replica is compared by its lines, even if its times and sizes match" {
 	sc-log create --store "$store" a/t
 	cp -a bucket backup
@@ -388,6 +389,7 @@ fork_history() { # ROW OPTION...
 	refused 78 'its rows differ' sc-log append --store "$store" a/t
 }
 
+# bats test_tags=release
 @test "a replica is compared by its last time if the store has deleted that commit" {
 	fork_history '"new"'
 	sc-log trim --before 3 b/t
@@ -428,6 +430,7 @@ fork_history() { # ROW OPTION...
 	refused 78 replica sc-log append --evolve b/t <<<'{"c":1}'
 }
 
+# bats test_tags=release
 @test "a widened schema gives format 7 to every replica and to their archive" {
 	lead a --create --evolve <<<'{"n":1}'
 	update b

@@ -51,6 +51,7 @@ three_logs() {
 	jq -se 'length == 3 and all(.next > 5000000 and .left == 1)' <<<"$output"
 }
 
+# bats test_tags=release
 @test "replicated logs are restored only with --detach, which applies to each" {
 	[[ -f ${SC_SLATEDB:-} ]] || skip 'SlateDB is missing; run make slatedb'
 	names=(a b c)

@@ -139,6 +139,7 @@ by_log() { sort -s -t, -k1,1; }
 	[[ $output == *"'10:00'"*'quote the whole value' ]]
 }
 
+# bats test_tags=release
 @test "100 logs share one inotify instance, and fit 1024 descriptors and 64 MiB" {
 	seq -f '"%0100g"' 10000 | sc-log append -q a
 	sc-log read a --payload >messages

@@ -64,6 +64,7 @@ is_empty() { [[ $(sc-log info --json "$1" | jq .rows) == 0 ]]; }
 	done
 }
 
+# bats test_tags=release
 @test "leading rows wait through snapshots of several MiB" {
 	{ printf '{"book":"%03000000d"}\n' 1 2 3 && messages 7 8; } >old
 	import .t t <old
@@ -211,6 +212,7 @@ is_empty() { [[ $(sc-log info --json "$1" | jq .rows) == 0 ]]; }
 	[[ $(seconds t) == '100 101' ]]
 }
 
+# bats test_tags=release
 @test "the replicas of an import have its times" {
 	local store=file://$PWD/bucket
 
@@ -298,6 +300,7 @@ is_empty() { [[ $(sc-log info --json "$1" | jq .rows) == 0 ]]; }
 	[[ $output == *'add --mirror'* ]]
 }
 
+# bats test_tags=release
 @test "sc-catchup --time-from has the same rule for a time without a zone" {
 	sc-log append -q --create t <<<'{"t":"2023-11-14 22:13:21"}'
 	run -65 sc-catchup t --time-from .t --times

@@ -88,6 +88,7 @@ compare() {
 	compare {0..17}
 }
 
+# bats test_tags=release
 @test "invalid and unusual lines have the same results with a schema" {
 	echo "$schema" >schema.json
 	sc-log create --schema schema.json blocks
@@ -187,6 +188,7 @@ stored() { [[ $(sc-log read "$1" | wc -l) -ge $2 ]]; }
 	[[ $(sc-log read t | wc -l) == 2 ]]
 }
 
+# bats test_tags=release
 @test "blocks need no faster link, and no more of the server's memory, than frames" {
 	local i
 

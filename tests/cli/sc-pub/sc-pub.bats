@@ -291,7 +291,7 @@ usage() {
 
 holds() { [[ $(sc-log info --json "$1" | jq .rows) -ge $2 ]]; }
 
-# bats test_tags=long, asan:release
+# bats test_tags=release, asan:release
 @test "a pipeline of sc-sub and sc-pub --producer, killed again and again, loses and repeats nothing" {
 	sc-log create a
 	sc-log create b

@@ -30,6 +30,7 @@ within() { (($1 >= $2 && $1 <= $2 + $2 / 8 + $3)); }
 	((segments < 50))
 }
 
+# bats test_tags=release
 @test "--keep-archive holds if the log keeps everything, and with --compact" {
 	simulate 60 $HOUR --archive ar --keep-archive 1d --compact
 	within "$archive_s" $DAY $HOUR
@@ -44,6 +45,7 @@ within() { (($1 >= $2 && $1 <= $2 + $2 / 8 + $3)); }
 	within $((rows * HOUR / 2)) $DAY 0
 }
 
+# bats test_tags=release
 @test "the shorter of two recorded limits decides" {
 	sc-log create t --keep-local 1d --keep-archive 1y
 	simulate 60 $HOUR --archive ar --compact

@@ -130,6 +130,7 @@ same_cost() {
 	[[ $(grep -c list.json s3.log) == 1 && $(grep -c '^ListBucket ' s3.log) == 2 ]]
 }
 
+# bats test_tags=release
 @test "without permission to delete, an idle run reads as little after five segments as after two" {
 	s3_rules '{"deny":["DeleteObject"]}'
 	for row in 1 2 3 4 5; do
@@ -145,6 +146,7 @@ same_cost() {
 	[[ -z $(find s3 -name '*.blocks') ]]
 }
 
+# bats test_tags=release
 @test "a piece whose name begins among lost rows is deleted once its own are sealed" {
 	sc-log create t
 	seal t 1

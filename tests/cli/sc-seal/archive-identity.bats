@@ -28,6 +28,7 @@ teardown() { sc_teardown; }
 	[[ $(count) == 300 && $(sc-log info --json t | jq -c '.archive | [.last, .problem]') == '[300,null]' ]]
 }
 
+# bats test_tags=release
 @test "it is refused although the log still has every row, or the archive had only shipped ones" {
 	add 1 5
 	sc-seal t --archive ar --ship
@@ -84,6 +85,7 @@ teardown() { sc_teardown; }
 	sc-catchup other/t --verify
 }
 
+# bats test_tags=release
 @test "an archive moves to S3 and back to its former directory" {
 	s3_mock
 	rounds old 1 2
@@ -111,6 +113,7 @@ teardown() { sc_teardown; }
 	[[ $(count u) == 300 ]]
 }
 
+# bats test_tags=release
 @test "a log is renamed without a copy if its directory archive is renamed too" {
 	rounds old 1 2
 	mv t u
@@ -212,6 +215,7 @@ teardown() { sc_teardown; }
 	sc-log read t --from 201 >/dev/null
 }
 
+# bats test_tags=release
 @test "a watcher fills an older copy of its archive in which expired rows have returned" {
 	add 1 10
 	sc-seal t --force --archive ar
@@ -228,6 +232,7 @@ teardown() { sc_teardown; }
 	[[ $(ls ar/t/sealed) == *20.ndjson.zst ]]
 }
 
+# bats test_tags=release
 @test "a refusal of an S3 archive reaches sc-log check and the metrics" {
 	s3_mock
 	add 1 5
@@ -252,6 +257,7 @@ teardown() { sc_teardown; }
 	[[ -z $output ]]
 }
 
+# bats test_tags=release
 @test "readers report an older copy of the archive that has no row" {
 	job
 	cp -a ar older
@@ -347,6 +353,7 @@ hide_fork() {
 	[[ $(count t old) == 0 && $(count t new) == 100 ]]
 }
 
+# bats test_tags=release
 @test "so is a backup, and it reuses no offset" {
 	hide_fork 251
 	mkdir saved
@@ -433,6 +440,7 @@ kill_archive_start() { # N: archives a new copy of the log "base", and kills sc-
 	((status == 0 && n > 5))
 }
 
+# bats test_tags=release
 @test "a reader names the missing rows of a log wherever the start of its archive is killed" {
 	for first in 1 4; do
 		seq "$first" $((first + 2)) | sc-log append -q --create base

@@ -49,6 +49,7 @@ check_selections() {
 	check_selections
 }
 
+# bats test_tags=release
 @test "so they do in a paged archive" {
 	SC_TEST_PAGE_SEGMENTS=3 nine_segments
 	check_selections

@@ -73,6 +73,7 @@ age_head() {
 	done
 }
 
+# bats test_tags=release
 @test "on S3, an idle run reads no page, and a short replay one" {
 	s3_mock
 	archive=s3://bucket
@@ -84,6 +85,7 @@ age_head() {
 	[[ $(grep -c pages/ s3.log) == 1 ]]
 }
 
+# bats test_tags=release
 @test "the gap of a restore within a page costs an idle run no request" {
 	grow 1
 	rm -r t
@@ -109,6 +111,7 @@ age_head() {
 	done
 }
 
+# bats test_tags=release
 @test "a web server's pages are read, and a damaged one stops the reader" {
 	grow 8
 	start web python3 -u -m http.server --bind 127.0.0.1 --directory A 0

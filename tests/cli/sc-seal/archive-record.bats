@@ -113,6 +113,7 @@ expire_rows_and_put_back_store() {
 	sc-catchup B/t --payload | cmp - <(seq 5)
 }
 
+# bats test_tags=release
 @test "a replica that has recorded its archive cannot trim new rows at expired offsets" {
 	create_replicated
 	seq 2 | sc-log append -q t --store "$store"
@@ -244,12 +245,14 @@ archive_stays_readable() {
 	archive_stays_readable
 }
 
+# bats test_tags=release
 @test "nor after it has sealed the rows of that segment itself" {
 	put_back_owner
 	sc-seal t --archive A --force
 	archive_stays_readable
 }
 
+# bats test_tags=release
 @test "nor does a new owner that has deleted those rows" {
 	create_replicated
 	lead 1 3

@@ -182,8 +182,10 @@ every_reader_misses() {
 	archived 300
 }
 
+# bats test_tags=release
 @test "every reader reports a lost first segment" { every_reader_misses 1; }
 @test "every reader reports a lost middle segment" { every_reader_misses 101; }
+# bats test_tags=release
 @test "every reader reports a lost last segment" { every_reader_misses 201; }
 
 @test "a lost first segment of the log itself is not taken for retention" {

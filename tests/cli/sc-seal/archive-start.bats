@@ -91,6 +91,7 @@ prints() { # FIRST LAST ARGUMENT...
 	done
 }
 
+# bats test_tags=release
 @test "the check finds a missing piece between two others" {
 	ship 1 3 --force
 	ship 4 5
@@ -276,6 +277,7 @@ lose_trimmed_first_piece() {
 	done
 }
 
+# bats test_tags=release
 @test "a restore keeps the accepted loss of the newest rows apart from its offset gap" {
 	ship 1 5 --force
 	ship 6 10 --force

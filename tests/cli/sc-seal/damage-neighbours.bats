@@ -30,6 +30,7 @@ reads_across_gap() {
 	reads_across_gap
 }
 
+# bats test_tags=release
 @test "a reader does so at the end of a hole in the log too" {
 	around_gap
 	rm "$(segment t 1)"
@@ -128,6 +129,7 @@ partly_replaced() {
 	stays_accepted
 }
 
+# bats test_tags=release
 @test "the loss of that part is reported after retention has relied on it" {
 	use_s3
 	partly_replaced truncate -s 100

@@ -66,6 +66,7 @@ take_over_until_sync() { # N DIRECTORY: it is killed before its Nth sync there
 	has_rows A/t 10
 }
 
+# bats test_tags=release
 @test "a takeover keeps shipped rows in the archive if its own blocks cannot follow the last segment" {
 	sc-log create t
 	sc-log backup t b/t
@@ -77,6 +78,7 @@ take_over_until_sync() { # N DIRECTORY: it is killed before its Nth sync there
 	has_rows A/t 7
 }
 
+# bats test_tags=release
 @test "shipped rows are readable while the new owner's segments have replaced only some of them" {
 	for last in 5 6; do
 		rm -rf t b new A/t
@@ -148,6 +150,7 @@ take_over_until_sync() { # N DIRECTORY: it is killed before its Nth sync there
 	done
 }
 
+# bats test_tags=release
 @test "the lost last rows of an old copy are not replaced by the original's" {
 	for variant in {--ship,--force}' '{16,19}' '{journal,sealed}; do
 		echo "$variant"
@@ -218,6 +221,7 @@ put_back_store() { # [SECONDS]: by which the clock was ahead then
 	has_rows a/t 5
 }
 
+# bats test_tags=release
 @test "a store that was put back under a wrong clock keeps its new rows" {
 	put_back_store 3600
 	seq 3 5 | lead a

@@ -54,6 +54,7 @@ table_has() { equal "$(sc-log info --json t | jq ".table.$1.rows")" "$2"; } # lo
 	[[ $output == *'no other copy could be read of rows 1 to 100'* ]]
 }
 
+# bats test_tags=release
 @test "an update keeps the Parquet copy of the first and last segment, also after a reboot" {
 	fill
 	rm "$(segment t 1)" "$(segment t 201)" t/index.mdb

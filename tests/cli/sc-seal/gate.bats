@@ -99,6 +99,7 @@ has_only() { sc-catchup "$1" --payload | cmp - <(seq "$2" "$3"); } # PLACE FIRST
 	whole 1100
 }
 
+# bats test_tags=release
 @test "a decayed record of losses is replaced by the log's" {
 	use_s3
 	three
@@ -141,6 +142,7 @@ has_only() { sc-catchup "$1" --payload | cmp - <(seq "$2" "$3"); } # PLACE FIRST
 	whole 3000
 }
 
+# bats test_tags=release
 @test "--move-archive leaves a server with a decayed object" {
 	use_s3
 	three
@@ -169,6 +171,7 @@ trimmed_stay_deleted() {
 	trimmed_stay_deleted --force
 }
 
+# bats test_tags=release
 @test "rows trimmed from a journal are not shipped" {
 	seq 100 | sc-log append -q --create t
 	trimmed_stay_deleted --ship
@@ -210,6 +213,7 @@ pieces_stay_first() {
 
 @test "a piece before the first segment is read and counted" { pieces_stay_first 14; }
 
+# bats test_tags=release
 @test "a piece that overlaps the first segment is read and counted" { pieces_stay_first 13; }
 
 # expires_piece OPTION...: one run with these options expires a piece, and the dropped rows after it.
@@ -228,8 +232,10 @@ expires_piece() {
 
 @test "a piece expires in the run that passes the dropped rows after it" { expires_piece; }
 
+# bats test_tags=release
 @test "a piece expires in a run that verifies the archive" { expires_piece --scrub 0; }
 
+# bats test_tags=release
 @test "a piece expires in a run that accepts losses" { expires_piece --accept-loss; }
 
 accept_around_copy() { # rows 1001 to 2000 have an archived copy, and their neighbours in the same local file have none
@@ -258,6 +264,7 @@ reports_later_damage() {
 	reports_later_damage
 }
 
+# bats test_tags=release
 @test "so is that damage after a full scrub" {
 	accept_around_copy
 	sc-seal t --archive A --scrub 0
@@ -265,6 +272,7 @@ reports_later_damage() {
 	reports_later_damage
 }
 
+# bats test_tags=release
 @test "so is that damage after retention has passed the accepted rows" {
 	accept_around_copy
 	sc-seal t --archive A --keep-local 1B
@@ -277,6 +285,7 @@ reports_later_damage() {
 	reports_later_damage
 }
 
+# bats test_tags=release
 @test "so is that damage in a restored log" {
 	accept_around_copy
 	rm -r t
@@ -296,6 +305,7 @@ reports_later_damage() {
 	sc-log check t --levels
 }
 
+# bats test_tags=release
 @test "a restored log inherits the loss of that copy, and its acceptance" {
 	accept_around_copy
 	rm "$(segment A/t 1001)"

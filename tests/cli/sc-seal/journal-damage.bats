@@ -60,6 +60,7 @@ continues() {
 	sc-log check t
 }
 
+# bats test_tags=release
 @test "appends continue after a truncated journal" {
 	shipped
 	truncate -s "$(byte_of 2500)" "$journal"
@@ -72,11 +73,13 @@ continues() {
 	continues
 }
 
+# bats test_tags=release
 @test "after a reboot, appends continue beyond a bad sector" {
 	shipped
 	SC_BOOT_ID=next continues with_bad_sector "$journal" "$(byte_of 2500)"
 }
 
+# bats test_tags=release
 @test "appends continue beyond an unreadable anchor" {
 	shipped
 	rm t/index.mdb
@@ -195,6 +198,7 @@ spares_intact_rows() {
 	spares_intact_rows --force --scrub none
 }
 
+# bats test_tags=release
 @test "intact rows after an accepted loss do not stay given up after a scrub" {
 	spares_intact_rows --scrub 0
 }
@@ -273,6 +277,7 @@ damage_unshipped() {
 	[[ ! -e $journal ]]
 }
 
+# bats test_tags=release
 @test "routine runs ship past a journal's damaged last commit, and keep that file" {
 	damage_unshipped
 	run -65 sc-seal t -A A --ship --scrub none
@@ -347,6 +352,7 @@ mix() {
 	whole 4000
 }
 
+# bats test_tags=release
 @test "shipped rows replace those from a diverged copy once the journal is moved away" {
 	mix --ship
 	mv "$journal" suspect

@@ -44,6 +44,7 @@ teardown() { sc_teardown; }
 	has_rows A/t 3005
 }
 
+# bats test_tags=release
 @test "so does a reader whose previous segment is deleted while it reads" {
 	add 1 50000 # more than a pipe holds
 	add 50001 50010
@@ -125,6 +126,7 @@ trim_after_a_backup_restore() { # COMMAND...
 	equal "$output" "$(seq 10)"
 }
 
+# bats test_tags=release
 @test "sealing before that trim lets the archive alone be read and verified" {
 	trim_after_a_backup_restore sc-seal t --archive A --force
 	run -0 --separate-stderr sc-catchup A/t --payload
@@ -192,6 +194,7 @@ trim_after_a_backup_restore() { # COMMAND...
 	[[ ! -e $(segment A/t 1001) ]]
 }
 
+# bats test_tags=release
 @test "a reindexed hole does not hold up expiry if its archived copy is damaged too" {
 	three
 	rm "$(segment t 1001)"
@@ -234,6 +237,7 @@ begins_after_damage() { # OPTION...
 	begins_after_damage --keep-local 1d
 }
 
+# bats test_tags=release
 @test "a new replica begins after a damaged segment in S3 once the owner has found it" {
 	use_s3
 	s3_rules '{}'
@@ -319,6 +323,7 @@ begins_after_damage() { # OPTION...
 	sc-log info t --json | jq -e '[.losses[] | .first, .last] == [1, 10]'
 }
 
+# bats test_tags=release
 @test "a partial restore can be repeated when only shipped rows follow the first one's hole" {
 	three
 	flip "$(segment A/t 2001)" -20

@@ -118,6 +118,7 @@ lose_middle() {
 	sc-seal t -A A
 }
 
+# bats test_tags=release
 @test "the damaged object at which a partial restore stops can be put back" {
 	three
 	cp "$(segment A/t 1)" intact
@@ -260,6 +261,7 @@ lose_middle() {
 	lists '1001-2000 accepted'
 }
 
+# bats test_tags=release
 @test "a hole is repaired a second time after a trim into it" {
 	three
 	rm "$(segment t 1)"
@@ -338,6 +340,7 @@ lose_middle() {
 	sc-log check t
 }
 
+# bats test_tags=release
 @test "a takeover lists the rows that were trimmed while the log had no record of its archive" {
 	add 1 1000
 	seq 1001 2000 | sc-log append -q t
@@ -388,6 +391,7 @@ lose_middle() {
 	sc-log check copy
 }
 
+# bats test_tags=release
 @test "a missing list neither hides a loss nor revives an accepted one" {
 	for first in 1 1001 2001; do
 		rm -rf t A/t
@@ -407,6 +411,7 @@ lose_middle() {
 	done
 }
 
+# bats test_tags=release
 @test "without a list, a restored log tells skipped offsets from a lost object" {
 	three
 	rm -r t
@@ -515,6 +520,7 @@ lose_middle() {
 	reported '.first == 4 and .last == 6'
 }
 
+# bats test_tags=release
 @test "without list.json, a reader tells a missing first object from the expired ones" {
 	add 1 3
 	add 4 6 --keep-rows 1 --keep-archive 1K
@@ -582,6 +588,7 @@ accept_lost_end() {
 	done
 }
 
+# bats test_tags=release
 @test "they also report it in a restore's offset gap, before and after the next row" {
 	local reader
 
@@ -620,6 +627,7 @@ accept_lost_end() {
 	sc-catchup u --verify
 }
 
+# bats test_tags=release
 @test "nor is it one as soon as the segment after it is put back" {
 	mkdir B
 	seq 3 | sc-log append -q --create u

@@ -93,6 +93,7 @@ restores_nested() {
 	restores_nested backup
 }
 
+# bats test_tags=release
 @test "info and restore --all fail on nested archives in a bucket, and the advice restores them" {
 	s3_mock
 	mkdir -p s3/bucket/prod/exports/2026
@@ -117,6 +118,7 @@ restores_nested() {
 	[[ $output == *"'data/binance/futures/book'"* ]]
 }
 
+# bats test_tags=release
 @test "a watcher maintains a subdirectory that is also an operand, and its new logs" {
 	start seal sc-seal data data/binance --watch --interval 50ms --archive backup --ship
 	wait_for has_rows backup/trades 4
@@ -162,6 +164,7 @@ restores_nested() {
 	run -66 sc-seal data --archive backup
 }
 
+# bats test_tags=release
 @test "a file server's snapshots are ignored in a bucket" {
 	s3_mock
 	sc-seal data/orders --archive s3://bucket/prod
@@ -221,6 +224,7 @@ restores_nested() {
 	sc-log check data
 }
 
+# bats test_tags=release
 @test "a watcher reports an inner log, and keeps shipping the outer one" {
 	mv data/binance/trades data/orders
 	start seal sc-seal data --watch --interval 50ms --archive backup --ship --metrics-file metrics
@@ -255,6 +259,7 @@ inner_archive_fails() {
 	inner_archive_fails backup backup
 }
 
+# bats test_tags=release
 @test "so they do in a bucket" {
 	s3_mock
 	inner_archive_fails s3://bucket/prod s3/bucket/prod
@@ -298,6 +303,7 @@ refuses_nesting() { # LOCATION
 	run -78 sc-seal data/deep --archive backup/orders/a/b
 }
 
+# bats test_tags=release
 @test "nor does a take-over or a move" {
 	sc-seal data/orders --archive backup
 	run -78 sc-seal data/binance/trades --archive backup/orders --take-over
@@ -309,6 +315,7 @@ refuses_nesting() { # LOCATION
 	has_rows backup/trades 4
 }
 
+# bats test_tags=release
 @test "sc-seal creates no such archive in a bucket" {
 	s3_mock
 	refuses_nesting s3://bucket/prod

@@ -66,6 +66,7 @@ owner_is() { # NODE
 	refused 79 'lacks offsets 1 to 3' sc-log replicate --store "$store" b/t
 }
 
+# bats test_tags=release
 @test "replicas blame an S3 endpoint that ends in the bucket's name, and read the archive once it is corrected" {
 	local advice="the endpoint must not include the bucket's name"
 
@@ -135,6 +136,7 @@ owner_is() { # NODE
 	done
 }
 
+# bats test_tags=release
 @test "a new replica gets the whole archive, across offset gaps and changes of its owner, and seals it on the way" {
 	printf '[%s,1]\n' 100 200 | lead a --create --mirror
 	seal a
@@ -320,6 +322,7 @@ put_back_archive() { # OPTION...: of a's sc-seal
 	sc-catchup b/t --payload | cmp - <(rows 1 9)
 }
 
+# bats test_tags=release
 @test "a follower accepts an older archive once the owner has accepted the loss" {
 	put_back_archive --keep-local 1ms
 	seal a --accept-loss
@@ -403,6 +406,7 @@ make_hole() { # b leads, and has archived all but rows 51 to 100, which it dropp
 	owner_is a
 }
 
+# bats test_tags=release
 @test "attaching a log whose history is in a directory to a store in S3 warns" {
 	s3_mock
 	rows 1 5 | sc-log append -q --create a/t
@@ -536,6 +540,7 @@ make_hole() { # b leads, and has archived all but rows 51 to 100, which it dropp
 	sc-log check b/t
 }
 
+# bats test_tags=release
 @test "a replica is warned before it continues an archive that it cannot compare" {
 	lead a --create </dev/null
 	cp -a bucket bucket.backup
@@ -582,6 +587,7 @@ make_hole() { # b leads, and has archived all but rows 51 to 100, which it dropp
 	[[ $(sc-catchup archive/t | wc -l) == 6 ]]
 }
 
+# bats test_tags=release
 @test "a replica that ends within a missing segment is told to catch up" {
 	rows 1 3 | lead a --create
 	seal a

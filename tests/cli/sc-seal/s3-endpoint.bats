@@ -32,6 +32,7 @@ blames_endpoint() { # COMMAND...
 	same <(sc-log read new/t) <(sc-catchup "$archive/t")
 }
 
+# bats test_tags=release
 @test "readers of a recorded archive blame the endpoint" {
 	sc-log trim -q t --before 6
 	blames_endpoint sc-catchup t
@@ -92,6 +93,7 @@ keeps_other_advice() {
 	sc-log check t
 }
 
+# bats test_tags=release
 @test "one run with that endpoint and another archive does not fail the check" {
 	blames_endpoint sc-seal t --archive s3://bucket/other
 	sc-log check t

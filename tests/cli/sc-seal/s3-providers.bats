@@ -69,6 +69,7 @@ listings_are_exact() {
 	seal_restore_and_fence
 }
 
+# bats test_tags=release
 @test "signing: a prefix with a plus sign lists none of its neighbours" {
 	archive=s3://bucket/x+y
 	objects x 'x y' x+ x+y x+yz xz
@@ -99,6 +100,7 @@ listings_are_exact() {
 	seal_restore_and_fence
 }
 
+# bats test_tags=release
 @test "a server that requires unquoted ETags" {
 	s3_rules '{"if_match":"unquoted"}'
 	seal_restore_and_fence
@@ -126,6 +128,7 @@ listings_are_exact() {
 	[[ -z $(find s3 -type f) ]]
 }
 
+# bats test_tags=release
 @test "an existing archive is not taken over on a server that ignores If-Match" {
 	seal
 	s3_rules '{"if_match":"ignored"}'

@@ -114,6 +114,7 @@ table_rows() { sc-log info --json data/a | jq -e ".table.local.rows == $1"; }
 	has w.err "notice: log 'data/a' was removed or renamed"
 }
 
+# bats test_tags=release
 @test "--maintain is quiet about a removed log" {
 	new_logs a b
 	SC_SEAL_OPTIONS='--interval 10ms --age 1ms' serve server --dir data --maintain
@@ -219,6 +220,7 @@ suspend_after() {
 	sealed a 3
 }
 
+# bats test_tags=release
 @test "a run borrows the log from a watcher that has only just locked it" {
 	new_logs a
 	suspend_after flock w sc-seal --watch data/a

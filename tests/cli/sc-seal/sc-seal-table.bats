@@ -220,6 +220,7 @@ segments() {
 	table '.local.rows == 207 and .archive.rows == 212' new/t
 }
 
+# bats test_tags=release
 @test "--watch publishes to S3, and an idle run requests nothing of the table" {
 	s3_mock
 	start watch sc-seal t --watch --interval 200ms --age 1ms --table --ship 50ms -A s3://bucket

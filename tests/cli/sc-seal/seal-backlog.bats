@@ -87,6 +87,7 @@ fill() {
 	sc-catchup small/t | cmp - stored
 }
 
+# bats test_tags=release
 @test "the advice frees a full disk although the log records a limit" {
 	mount_small
 	sc-log create -q small/t --keep-local 30d
@@ -122,6 +123,7 @@ fill() {
 	sc-log info small/t --json | jq -e '.archive.only == []'
 }
 
+# bats test_tags=release
 @test "the advice frees a full disk of a journal that is not yet due for sealing" {
 	mount_small
 	seq 100000 | sc-log append --create small/t >stored
@@ -141,6 +143,7 @@ fill() {
 	[[ $(sc-log check t) != *'await compression'* ]]
 }
 
+# bats test_tags=release
 @test "dropped rows are recorded on a full disk, however long the list of outages is" {
 	mount_small
 	seq 3 | sc-log append -q --create small/t

@@ -54,6 +54,7 @@ levels() {
 	run -1 cmp -s "$(segment t 1)" "$(segment explicit 1)"
 }
 
+# bats test_tags=release
 @test "a backlog that exceeds the free space is sealed at level 1" {
 	mkdir small
 	mount -t tmpfs -o size=32m tmpfs small 2>/dev/null || skip "cannot mount"
@@ -98,6 +99,7 @@ two_replicas() {
 	done
 }
 
+# bats test_tags=release
 @test "a replica that seals at another level expires its segments, and takes the archive over" {
 	two_replicas
 	sc-seal b/t --archive A --keep-rows 2000
@@ -108,6 +110,7 @@ two_replicas() {
 	equal "$(cat warnings)" ''
 }
 
+# bats test_tags=release
 @test "an offline object of another level is reported as offline, and delays no upload" {
 	use_s3
 	two_replicas

@@ -60,8 +60,10 @@ restores() {
 
 @test "a restore rebuilds the last segment" { restores 9; }
 
+# bats test_tags=release
 @test "a partial restore rebuilds the last segment" { restores 9 --partial; }
 
+# bats test_tags=release
 @test "a restore rebuilds an earlier segment" {
 	add 10 12
 	restores 12

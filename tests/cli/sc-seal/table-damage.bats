@@ -141,6 +141,7 @@ make_hole() { # TABLE
 	whole a/t
 }
 
+# bats test_tags=release
 @test "the rows of a damaged frame are omitted, and those around it are converted" {
 	seq 30000 | awk '{ printf "[%d,\"%0100d\"]\n", 2 * $1, $1 }' | sc-log append -q --mirror --sparse t
 	sc-seal t --force

@@ -137,6 +137,7 @@ offline() { # PROPERTIES ROW
 	s3_rules '{"cold":"0001.ndjson"}'
 }
 
+# bats test_tags=release
 @test "numbers are widened from the old file if its segments are offline" {
 	offline "$(nested "$LONG" "$LONG")" '{"n":9007199254740993,"o":{"x":-1,"s":"a"},"m":{"k":2},"l":[3,null]}'
 	schema migrate "$(nested "$DOUBLE" "$(own 'decimal(21,2)')")"
@@ -153,6 +154,7 @@ offline() { # PROPERTIES ROW
 	sc-sql s3://bucket/t --segments-only 'FROM log ORDER BY 1' | diff - from-table
 }
 
+# bats test_tags=release
 @test "other changes of type wait for offline segments, and the error names the cause" {
 	offline "\"n\":$LONG,\"s\":$TEXT" '{"n":1,"s":"12"}'
 	schema migrate "\"n\":$DOUBLE,\"s\":$(own json)"

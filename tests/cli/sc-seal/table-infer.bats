@@ -37,6 +37,7 @@ has_rows() { # LOCATION PARQUET_FILES
 	[[ $(sc-sql t --infer 'SELECT max("T") a, max(t) b, max(n) = 18446744073709551615 c FROM log') == '{"a":3,"b":4,"c":true}' ]]
 }
 
+# bats test_tags=release
 @test "flat rows may omit, reorder and repeat keys" {
 	append '{"a":1,"b":"x"}' '{"b":"y","a":2}' '{"a":null,"b":null,"a":3}' '{"a":"z","a":4}' '{"a":5}' '{"a" : 6 , "b":"w" }'
 	has_rows t 0
@@ -57,6 +58,7 @@ has_rows() { # LOCATION PARQUET_FILES
 	[[ $(fields t) == '[[9,"n","double"],[10,"big","string"],'* && $(fields t) == "$(fields archive/t)" ]]
 }
 
+# bats test_tags=release
 @test "a first file without columns does not hide those of later files" {
 	append '{}'
 	seal
@@ -127,6 +129,7 @@ has_rows() { # LOCATION PARQUET_FILES
 	has_rows t 0
 }
 
+# bats test_tags=release
 @test "rows that only the archive has get columns, which a restored log continues" {
 	append '{"old":1}'
 	sc-seal -q t --force --archive archive
@@ -192,6 +195,7 @@ has_rows() { # LOCATION PARQUET_FILES
 	[[ $(printf '{"id":%s}\n' 9 18446744073709551615 | sc-sql - 'SELECT max(id) id FROM log') == '{"id":18446744073709551615}' ]]
 }
 
+# bats test_tags=release
 @test "the advice converts strings, and gives the path of a member" {
 	append '{"b":"7.5","data":{"a":9,"l":["x"]}}' '{"b":[1],"data":{"a":"x","l":[true]}}'
 	sc-log schema <rows 2>/dev/null | sc-log create -q typed --schema -

@@ -54,6 +54,7 @@ has_rows() { # LOCATION PARQUET_FILES
 	has_rows t 1
 }
 
+# bats test_tags=release
 @test "a file that is copied to a new archive does not hide later columns" {
 	append '{"a":1}'
 	seal
@@ -62,6 +63,7 @@ has_rows() { # LOCATION PARQUET_FILES
 	has_rows archive/t 2
 }
 
+# bats test_tags=release
 @test "first values need no segments, even in an empty list" {
 	s3_mock
 	for row in "$NULLS" '{"sizes":[],"only":{"fee":null}}' '{}'; do
@@ -114,6 +116,7 @@ has_rows() { # LOCATION PARQUET_FILES
 	[[ $(eval "${lines[1]#*with: }") == *'"k39","column_type":"BIGINT"'* ]]
 }
 
+# bats test_tags=release
 @test "the statistics of a file include single values among thousands of rows" {
 	jq -nc 'range(7000) | {s: "m", n: 2, l: [{id: 1, rare: null, never: null}]} +
 		if . == 2100 then {s: "a", n: 3} elif . == 4200 then {s: "z", n: 1, l: [{}, {rare: 1}]} elif . == 6999 then {n: null} else {} end' |
@@ -123,6 +126,7 @@ has_rows() { # LOCATION PARQUET_FILES
 	[[ $output == '[[3,0,null,"61","7a"],[4,1,null,"0100000000000000","0300000000000000"],[9]]' ]]
 }
 
+# bats test_tags=release
 @test "a log with a schema keeps such files too, also if they are sorted by the field" {
 	schema() { echo "{\"properties\":{\"n\":{\"type\":[\"$2\",\"null\"]$3}}}" | sc-log "$1" -q t --schema -; }
 	schema create integer

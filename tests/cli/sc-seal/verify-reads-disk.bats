@@ -54,6 +54,7 @@ two_segments() {
 	run -1 compgen -G 't/sealed/*3.ndjson.zst'
 }
 
+# bats test_tags=asan:release
 @test "rotten shipped rows are not trusted by a trim" {
 	seq 3 | append_whole --create t >rows
 	sc-seal -q t --archive disk --ship
@@ -63,6 +64,7 @@ two_segments() {
 	prints rows sc-catchup t
 }
 
+# bats test_tags=asan:release
 @test "an archived segment does not expire in favor of a rotten local one" {
 	two_segments disk/t --archive archive
 	rot disk/t/sealed/*3.ndjson.zst
@@ -71,6 +73,7 @@ two_segments() {
 	prints rows sc-catchup disk/t
 }
 
+# bats test_tags=asan:release
 @test "scrubbing repairs a rotten archived segment" {
 	two_segments t --archive disk
 	rot disk/t/sealed/*3.ndjson.zst
@@ -79,6 +82,7 @@ two_segments() {
 	prints rows sc-catchup disk/t
 }
 
+# bats test_tags=asan:release
 @test "scrubbing repairs a rotten copy of the archive's settings" {
 	two_segments t --archive disk
 	rot disk/t/log.copy.json
@@ -87,6 +91,7 @@ two_segments() {
 	same disk/t/log.json disk/t/log.copy.json
 }
 
+# bats test_tags=asan:release
 @test "scrubbing repairs a rotten local segment" {
 	two_segments disk/t --archive archive
 	rot disk/t/sealed/*3.ndjson.zst
@@ -107,6 +112,7 @@ two_segments() {
 	run -65 sc-seal disk/b --scrub 0
 }
 
+# bats test_tags=asan:release
 @test "sc-log verify and sc-catchup --verify find a rotten segment, in a log and in an archive" {
 	mkdir disk/archive
 	two_segments disk/a --archive disk/archive
@@ -120,6 +126,7 @@ two_segments() {
 	run -65 sc-log verify disk/b
 }
 
+# bats test_tags=asan:release
 @test "scrubbing recreates a rotten Parquet file" {
 	seq -f '{"n":%g}' 3 | append_whole -q --create disk/t
 	sc-seal -q disk/t --force --table --infer
@@ -130,6 +137,7 @@ two_segments() {
 }
 
 # The kernel may drop pages at any time, so this looks at the calls.
+# bats test_tags=asan:release
 @test "replays and queries do not drop the cache" {
 	strace -o /dev/null true || skip 'cannot trace'
 	two_segments t --archive disk

@@ -74,6 +74,7 @@ stuck_at() { echo "if grep -q '^.$1,'; then until [ -e go ]; do sleep 0.1; done;
 	wait_for consumer job '[0,1,2]'
 }
 
+# bats test_tags=release
 @test "an offset gap is not lag for a subscriber that is still replaying" {
 	seq -f '"%01000g"' 20000 | sc-log append -q t
 	echo '[2000000,0]' | sc-log append -q --mirror t
@@ -203,6 +204,7 @@ stuck_at() { echo "if grep -q '^.$1,'; then until [ -e go ]; do sleep 0.1; done;
 	wait_for consumer slow '[1,2,19998]'
 }
 
+# bats test_tags=release
 @test "reports follow a failover" {
 	local first
 

@@ -70,6 +70,7 @@ declare_text() { sc-log create -q t --schema - <<<'{"type":"object","properties"
 	[[ $stderr != *'quoted numbers'* ]]
 }
 
+# bats test_tags=release
 @test "numbers inside the structs, lists and maps of a Parquet file are ordered" {
 	add '{}'
 	sc-sql t --format parquet "SELECT {'a': range} s, [range] l, map(['k'], [range]) m FROM range(9, 11)" >f.parquet

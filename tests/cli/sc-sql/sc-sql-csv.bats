@@ -106,6 +106,7 @@ wide() { seq -f c%g -s, "$1" && yes "$(seq -s, "$1")" | head -n 20; }
 	gives 2024-02-01,2024-01-02 "SELECT ${advice[0]}, ${advice[1]} FROM log"
 }
 
+# bats test_tags=release
 @test "the conversion fits the spelling of the dates" {
 	while IFS='|' read -r value other max; do
 		column ';' "$value" "$other"
@@ -126,6 +127,7 @@ wide() { seq -f c%g -s, "$1" && yes "$(seq -s, "$1")" | head -n 20; }
 	refused "FROM log WHERE v < '2024-04-01'" dates
 }
 
+# bats test_tags=release
 @test "a wide file is read and checked, up to a limit" {
 	wide 1200 | sed '1s/c1200/v/; 2,$s|1200$|15/03/2024|' >f.csv
 	gives 20,23980 'SELECT count(*), sum(c1199) FROM log'

@@ -92,6 +92,7 @@ piped() {
 	ROWS
 }
 
+# bats test_tags=release
 @test "the members of null structs are null, also in long lists" {
 	jq -nc 'range(3000) | {s: (if . % 3 == 0 then {t: {n: ., l: [{u: {v: [.]}}, null, {}, null]}} else null end)}' >sparse
 	run -0 sc-sql sparse 'SELECT count(s.t.n) n, sum(s.t.n) s, count(s.t.l) l FROM log;
@@ -123,6 +124,7 @@ piped() {
 	[[ $output == '{"n":2}' ]]
 }
 
+# bats test_tags=release
 @test "types come from all rows, and large inputs and rows arrive whole" {
 	{
 		seq -f '{"n":1,"m":1,"big":1,"day":"2024-01-02","pad":"%0100.0f"}' 50000
@@ -181,6 +183,7 @@ piped() {
 	[[ $output == '{"s":3.5}' ]]
 }
 
+# bats test_tags=release
 @test "CSV numbers that a DOUBLE rounds get a warning, whose advice works" {
 	printf '%s\n' p,q 123456789012.12345678,0.30000000000000004 1,12.500000000000000000e-3 >f.csv
 	run -0 --separate-stderr sc-sql f.csv 'FROM log LIMIT 1'

@@ -63,6 +63,7 @@ load sql
 	[[ $(<out/top.csv) == $'id\n3' ]]
 }
 
+# bats test_tags=release
 @test "a COPY to a pipe, which needs no --allow-dir, is not repeated" {
 	add_trades
 	refuses 'add --infer' t "COPY (SELECT 7 n) TO '/dev/fd/1'; SELECT p FROM log"
@@ -108,6 +109,7 @@ add_users() {
 	gives noon t 'SELECT localtime FROM log'
 }
 
+# bats test_tags=release
 @test "the name user is refused like any other where it is no column" {
 	add_users
 	refuses 'add --infer' t 'SELECT user, msg FROM log'
@@ -131,6 +133,7 @@ add_users() {
 	gives 1 t f=f.jsonl 'SELECT who.id FROM f WHERE who.id IN (SELECT who.id FROM log)'
 }
 
+# bats test_tags=release
 @test "a key is not the row of a table with its name" {
 	add_users
 	gives a t 'SELECT log FROM log'

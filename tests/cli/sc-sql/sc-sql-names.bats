@@ -149,6 +149,7 @@ END
 	done
 }
 
+# bats test_tags=release
 @test "files and pipes have the same names" {
 	answers b.jsonl <<<'SELECT t, T, data.T, l[1]."T", sc_offset, epoch(sc_time) % 10 FROM log WHERE t = 1 => [1,30,5,7,1,1]'
 	printf 'e,E\n1,2\n' >e.csv
@@ -208,6 +209,7 @@ SELECT count(*) FROM t WHERE EXISTS (FROM q WHERE q.T + 1 < t.T_4) => [2]
 END
 }
 
+# bats test_tags=release
 @test "an export has the keys of its log" {
 	for format in parquet csv json; do
 		sc-sql -q b --format $format 'SELECT * EXCLUDE (data, l) FROM log WHERE T > 10' >day
@@ -472,6 +474,7 @@ END
 	[[ $output == *'streamcast_ts > 1000000002000000'* ]]
 }
 
+# bats test_tags=release
 @test "an alias that replaces an ambiguous column gets a warning" {
 	local from
 

@@ -238,6 +238,7 @@ remove_second_segment() {
 	done
 }
 
+# bats test_tags=release
 @test "the warning about a generated name shows that a member needs its struct" {
 	echo '{"data":{"t":2,"T":6}}' | sc-log append -q --create x
 	sc-sql x --infer 'FROM log' 2>&1 | grep -F 'select STRUCT."T" AS name'
@@ -262,6 +263,7 @@ remove_second_segment() {
 	done
 }
 
+# bats test_tags=release
 @test "--since and --until select their own rows of a file whose segment is missing" {
 	s3_mock
 	fill --table --infer -A s3://bucket
@@ -285,6 +287,7 @@ remove_second_segment() {
 	done
 }
 
+# bats test_tags=release
 @test "expiry in an archive does not end a query on a short range of an unverified file" {
 	for place in t A/t; do
 		rm -rf t A cache

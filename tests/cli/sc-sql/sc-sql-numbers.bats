@@ -105,6 +105,7 @@ END
 	done
 }
 
+# bats test_tags=release
 @test "numbers among words are refused in every form, but codes are not" {
 	add '{"p":"9","c":["buy","9.5"],"hex":"4e12"}' '{"p":"10","hex":"a0c1"}' '{"p":"N/A","hex":"4010"}'
 	store

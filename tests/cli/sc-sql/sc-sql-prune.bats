@@ -134,6 +134,7 @@ where() { fetches "$1" "FROM log WHERE $2 ORDER BY 1"; }
 	grep -q 'reading segments instead' err
 }
 
+# bats test_tags=release
 @test "nulls are found beside a single value, and numbers with nulls prune" {
 	schema ',"f":{"type":["number","null"],"format":"float"},"k":{"type":["integer","null"]}' | sc-log -q create t --schema -
 	add 1 'if .n == 7 then {n} else .k = 5 | .at = 1000 | .x = 0 | .price = -1.25 | .f = 0.1 end'
@@ -184,6 +185,7 @@ where() { fetches "$1" "FROM log WHERE $2 ORDER BY 1"; }
 	fetches 7 'FROM log WHERE n = 250; SELECT sum(n) FROM log'
 }
 
+# bats test_tags=release
 @test "inferred columns skip files too, and their rows are not read to find the types" {
 	for first in 1 101 201; do
 		jq -nc "range($first; $first + 100) | {n: ., \"k$first\": {a: .}}" | sc-log append -q --create t

@@ -29,6 +29,7 @@ load sql
 	gives 'buy,99.5 sell,101.25 ,99.5' t 'SELECT side, max(p) FROM log GROUP BY side ORDER BY side'
 }
 
+# bats test_tags=release
 @test "many distinct values, and two fields that are spelled differently, are not taken for two spellings" {
 	seq 40000 | sed 's/.*/{"a":"&.5","b":"&.50"}/' | sc-log append -q --create t
 	gives 40000,40000.5,40000.5 t 'SELECT count(*), max(a), max(b) FROM (SELECT a, b FROM log GROUP BY a, b)'

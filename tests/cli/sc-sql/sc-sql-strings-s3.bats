@@ -23,5 +23,6 @@ check_archive() { # SEAL_OPTION...
 	gives buy $archive 'SELECT max(c[1][1]) FROM log'
 }
 
+# bats test_tags=release
 @test "an archive of segments" { check_archive; }
 @test "an archive with a table" { check_archive --table --infer; }

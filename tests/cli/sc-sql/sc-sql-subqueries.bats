@@ -80,6 +80,7 @@ CREATE TABLE x AS WITH w AS (FROM o) SELECT 1 FROM log WHERE EXISTS (FROM w WHER
 END
 }
 
+# bats test_tags=release
 @test "an outer column in a subquery is refused if some rows lack the schema" {
 	add_late_schema
 	while read -r condition; do

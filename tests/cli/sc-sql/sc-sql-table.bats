@@ -60,6 +60,7 @@ overwrite() { # FILE POSITION
 	diff <(sc-sql t 'FROM log ORDER BY 1') <(sc-sql t --segments-only 'FROM log')
 }
 
+# bats test_tags=release
 @test "append times do not depend on the table having them" {
 	fill --no-table-times
 	[[ $(sc-sql t 'SELECT count(streamcast_ts) n FROM log') == '{"n":310}' ]]
@@ -94,6 +95,7 @@ overwrite() { # FILE POSITION
 	[[ $(<got) == '{"max(n)":310,"min(n)":1}' && ! -s err ]]
 }
 
+# bats test_tags=release
 @test "deleting a Parquet operand or the cache does not change a running query" {
 	s3_mock
 	fill --archive s3://bucket/prod
@@ -215,6 +217,7 @@ alter() {
 	returns 1 810 1 t
 }
 
+# bats test_tags=release
 @test "a download with the wrong checksum is not used" {
 	mkdir a
 	fill -A a

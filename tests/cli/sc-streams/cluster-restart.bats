@@ -62,6 +62,7 @@ has_no_proof() { # NAME DIRECTORY
 	stop first KILL
 }
 
+# bats test_tags=release
 @test "a killed node reclaims all its shards, also at another address" {
 	streams first a --shards 4
 	for name in {a..h}; do wait_for request "$name" -X PUT -d "$name"; done

@@ -95,6 +95,7 @@ listening_or_gone() { ! running server || has server.err 'listening on'; }
 	[[ $(request) == '[1,2,5]' ]]
 }
 
+# bats test_tags=release
 @test "a missing or emptied commit stops the followers and writers of a log" {
 	sc-log create --store "$store" a/t
 	node a
@@ -225,6 +226,7 @@ listening_or_gone() { ! running server || has server.err 'listening on'; }
 	fill 1
 }
 
+# bats test_tags=release
 @test "a lost database does not start again as an empty one" {
 	for shards in 1 2; do
 		rm -rf bucket/*
@@ -363,6 +365,7 @@ magic_and_version() { if has_lmdb_1; then echo 24 28; else echo 16 20; fi; }
 	[[ $(follow | jq -c '.[1]') == 2 ]]
 }
 
+# bats test_tags=release
 @test "after a bucket is restored, a reader stops instead of skipping messages" {
 	ready server "${on_bucket[@]}" --shards 2
 	fill 1

@@ -77,6 +77,7 @@ sub() { timeout 60 sc-sub --ca good.pem "$@"; }
 	[[ $output == '[5,1]' ]]
 }
 
+# bats test_tags=release
 @test "a pipeline of sc-sub and sc-pub --producer over TLS, the server killed under it" {
 	pub -q -T w --create application/json "$url/a" < <(seq 1 1500)
 	pub -q -T w --create application/json "$url/b" </dev/null

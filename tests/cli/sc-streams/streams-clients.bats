@@ -48,6 +48,7 @@ waits() {
 	[[ $(cat sub.out) == $'[36,4]\n[41,5]\n[46,6]\n[51,7]' ]]
 }
 
+# bats test_tags=release
 @test "waiting with long-polls" { waits long-poll; }
 @test "waiting with server-sent events" { waits sse; }
 
@@ -263,6 +264,7 @@ metric() {
 	curl -s "http://127.0.0.1:$port/metrics" | grep -qxF -- "$1"
 }
 
+# bats test_tags=release
 @test "a pipeline of sc-sub and sc-pub --state, killed again and again, loses and repeats nothing" {
 	seq 1 3000 | sed 's/.*/{"n":&}/' >in
 	pub -q --create application/json "$url/a" <in
@@ -424,6 +426,7 @@ differ() {
 	has pub.err "it was recreated with type text/plain; it had type application/json; check that it is still the right stream"
 }
 
+# bats test_tags=release
 @test "--stream-seq skip: the server killed under two writers of the same lines" {
 	pub -q --create application/json "$url/w" </dev/null
 	for n in a b; do

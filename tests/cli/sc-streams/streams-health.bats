@@ -58,6 +58,7 @@ commits_exceed() { (($(commits) > $1)); }
 	write 204 s --data-binary @message
 }
 
+# bats test_tags=release
 @test "a full disk is a problem until a stream is deleted" {
 	on_small_disk
 	fill_store
@@ -100,6 +101,7 @@ read_damaged_stream() {
 	recovers
 }
 
+# bats test_tags=release
 @test "a corrupt stream is a problem until it is trimmed" {
 	read_damaged_stream
 	sc-streams trim d /v1/stream/s "$end"

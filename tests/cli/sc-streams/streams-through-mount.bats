@@ -71,6 +71,7 @@ reader_reported_change() {
 	run ! grep -E 'damage|checksum|backup' reader.err
 }
 
+# bats test_tags=asan:release
 @test "ls, verify and import print what they do locally, and change no file" {
 	serve_store host/st
 	fill s 20
@@ -116,6 +117,7 @@ outcome() {
 	done
 }
 
+# bats test_tags=asan:release
 @test "a server loses no append while ls and verify read through a mount" {
 	serve_store host/st
 	request PUT s
@@ -130,6 +132,7 @@ outcome() {
 	[[ $ended -eq 0 && $(appended) -eq 3000 ]]
 }
 
+# bats test_tags=release, asan:release
 @test "beside a busy server on the same mount, every subcommand keeps its status" {
 	serve_store remote/st --force-network-fs
 	fill long 20
@@ -149,6 +152,7 @@ outcome() {
 
 commit_waits() { grep -q -- "-> OFDLCK.*:$(stat -c %i remote/st/streams.mdb) " /proc/locks; }
 
+# bats test_tags=release, asan:release
 @test "a long stream that is trimmed or deleted on the same mount during verify is no fault" {
 	serve_store remote/st --force-network-fs
 	for change in trim delete; do
@@ -178,6 +182,7 @@ commit_waits() { grep -q -- "-> OFDLCK.*:$(stat -c %i remote/st/streams.mdb) " /
 	sc-streams verify remote/st
 }
 
+# bats test_tags=release, asan:release
 @test "import exits with 75 if a server elsewhere changes the store, and can be repeated" {
 	serve_store host/st
 	fill s 1
@@ -209,6 +214,7 @@ commit_waits() { grep -q -- "-> OFDLCK.*:$(stat -c %i remote/st/streams.mdb) " /
 	done
 }
 
+# bats test_tags=asan:release
 @test "on a local disk, verify keeps a reader's slot, and delays no commit" {
 	serve_store host/st
 	fill s 6

@@ -142,6 +142,7 @@ bytes_sent() { # COMMAND...: nearly all of them go to libwebsockets
 	stream ".bytes_out == 10 * $sent"
 }
 
+# bats test_tags=release
 @test "more subscribers than get blocks all get every row" {
 	fill 2
 	sc-sub -q "$url/t" --from 1 --until-end --user-agent other >want
@@ -191,6 +192,7 @@ bytes_sent() { # COMMAND...: nearly all of them go to libwebsockets
 	grep -q 'lost the connection' sub.err
 }
 
+# bats test_tags=release
 @test "a killed subscriber resumes from its cursor, with or without blocks, and skips no row" {
 	local agents output
 
@@ -220,6 +222,7 @@ bytes_sent() { # COMMAND...: nearly all of them go to libwebsockets
 	sc-sub "$url/t" --from 1 --until-end --until-idle 2s --idle 2s --retry 0 | cmp - <(sc-log read t)
 }
 
+# bats test_tags=release
 @test "a subscriber that stalls in blocks within --max-backlog is dropped beyond it" {
 	local pad output
 
@@ -237,6 +240,7 @@ bytes_sent() { # COMMAND...: nearly all of them go to libwebsockets
 	stop sub KILL
 }
 
+# bats test_tags=release
 @test "a long replay that fills its file resumes without repeating a row" {
 	local agent
 
@@ -286,6 +290,7 @@ both_got_all() {
 	(($(wc -l <want) < 8000)) # there are gaps
 }
 
+# bats test_tags=release
 @test "live rows are the same bytes although the server is killed among them" {
 	sc-log create t
 	serve server t

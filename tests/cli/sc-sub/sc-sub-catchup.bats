@@ -32,6 +32,7 @@ make_log() {
 
 whole() { sc-sub "$url/t" --catch-up --archive "$shelf" --until-end --quiet "$@"; }
 
+# bats test_tags=release
 @test "the archive's parent directory also works under a path prefix" {
 	make_log evict
 	serve server --no-replay-archive t
@@ -154,6 +155,7 @@ whole() { sc-sub "$url/t" --catch-up --archive "$shelf" --until-end --quiet "$@"
 	run -74 sh -c "sc-sub $url/t --offset 1 --catch-up --archive $shelf --until-end --quiet >/dev/full"
 }
 
+# bats test_tags=release
 @test "a reader that stalls holds up the reading of the archive, not the memory" {
 	[[ $SC_BUILD != *asan* ]] || skip "sanitizers have their own memory"
 	sc-log create t --journal-size 1M

@@ -112,6 +112,7 @@ greeting() { # FIRST END; because of sc_last, no silence ends the scan
 	[[ $ended == 0 && $(<c) == 5 ]]
 }
 
+# bats test_tags=release
 @test "a reconnect and a failover keep the table and the boundary" {
 	mock text "$(greeting 1 5)" text '[1,{"k":1}]' text $'[2,{"k":\n2}]' cut \
 		next text "$(greeting 3 7)" text '[3,{"k":1}]' text '[4,{"k":1}]' text '[5,{"k":2}]' text '[6,{"k":2}]'
@@ -210,6 +211,7 @@ greeting() { # FIRST END; because of sc_last, no silence ends the scan
 	run -78 sub "$url/t" --latest '.['
 }
 
+# bats test_tags=release
 @test "a snapshot larger than the buffers waits for its consumer" {
 	rows 1 80000 60000 | append_whole -q t
 	sc-log read t --from 20001 >want

@@ -35,6 +35,7 @@ usage() {
 	[[ $stderr == "sc-sub: $words" ]]
 }
 
+# bats test_tags=asan:release
 @test "--help and --version" {
 	run -0 --separate-stderr sc-sub --help
 	[[ $output == 'Usage: sc-sub [OPTION]... URL'* && -z $stderr ]]
@@ -55,6 +56,7 @@ usage() {
 		--ack-fd 77 ws://x/t
 }
 
+# bats test_tags=asan:release
 @test "options that clash" {
 	usage "cannot use --after: --offset already specifies the start; remove one of them" --offset 1 --after 2 ws://x/t
 	usage "cannot use --after: it is the highest possible offset; specify a smaller one" --after 18446744073709551615 ws://x/t
@@ -67,6 +69,7 @@ usage() {
 	usage "cannot subscribe: the URL's offset 'x' is invalid; specify a number of 1 or more, or 0 for the earliest" 'ws://x/t?offset=x'
 }
 
+# bats test_tags=asan:release
 @test "--json: errors as one object" {
 	run -64 --separate-stderr sc-sub --json --offset 1 --after 2 ws://x/t
 	jq -e '.error == "usage" and .status == 64 and .tried and .reason and .next' <<<"$stderr"
@@ -101,6 +104,7 @@ usage() {
 	[[ -z $output ]]
 }
 
+# bats test_tags=asan:release
 @test "without an offset: what comes next" {
 	ten
 	start sub sc-sub "$url" --count 2
@@ -127,6 +131,7 @@ usage() {
 	[[ $ended -eq 0 && ! -s sub.err ]]
 }
 
+# bats test_tags=asan:release
 @test "--payload prints rows without offsets" {
 	ten
 	run -0 sc-sub "$url" --payload --offset 9 --until-end
@@ -149,6 +154,7 @@ usage() {
 	[[ $output == '[1,1]' && $(<c) == 1 ]]
 }
 
+# bats test_tags=asan:release
 @test "the cursor's folders are made; a file that holds something else is refused" {
 	ten
 	run -0 sc-sub "$url" --cursor deep/er/c --offset earliest --count 4
@@ -158,6 +164,7 @@ usage() {
 	[[ -z $output && $stderr == *"cursor file 'c': 'abc' is not an offset"* ]]
 }
 
+# bats test_tags=asan:release
 @test "two on one cursor file: the second one is refused, 75" {
 	ten
 	start first sc-sub "$url" --cursor c --start latest
@@ -166,6 +173,7 @@ usage() {
 	[[ $stderr == "sc-sub: cannot use cursor file 'c': another process is using it; if that is an earlier run of this job, try again when it has ended; another job needs a separate cursor file" ]]
 }
 
+# bats test_tags=asan:release
 @test "a cursor that is there and cannot be read is not taken for none" {
 	ten
 	ln -s c c
@@ -174,6 +182,7 @@ usage() {
 	[[ -L c ]]
 }
 
+# bats test_tags=asan:release
 @test "a cursor that cannot be made, 73" {
 	run -73 --separate-stderr sc-sub --cursor /proc/none/c ws://127.0.0.1:1/t
 	[[ $stderr == "sc-sub: cannot create the parent directory of cursor file '/proc/none/c': No such file or directory; check the path" ]]
@@ -199,6 +208,7 @@ usage() {
 	exec 5<&-
 }
 
+# bats test_tags=asan:release
 @test "a reader that takes a line and comes back has finished it" {
 	ten
 	mkfifo pipe
@@ -211,6 +221,7 @@ usage() {
 	[[ $(<c) == 3 ]]
 }
 
+# bats test_tags=asan:release
 @test "the cursor of a file is what is on disk" {
 	ten
 	sc-sub "$url" --cursor c --offset earliest --until-end >file
@@ -231,6 +242,7 @@ usage() {
 	[[ ${stderr_lines[-1]} == *": it was ended by signal 9; offset 7 is not finished and is retried at the next start" && $(<c) == 6 ]]
 }
 
+# bats test_tags=asan:release
 @test "--exec: ended together with its command, as by Ctrl-C: the signal's status, and the row comes again" {
 	ten
 	start sub setsid sc-sub "$url" --cursor c --offset earliest --exec 'test $SC_OFFSET != 3 || { touch there; sleep 60; }'
@@ -240,6 +252,7 @@ usage() {
 	[[ $ended == 143 && $(<c) == 2 && ! -s sub.err ]]
 }
 
+# bats test_tags=asan:release
 @test "--exec-rows: several lines for one run" {
 	ten
 	run -0 sc-sub "$url" --cursor c --offset earliest --until-end --exec-rows 100 --exec 'wc -l >>runs; echo "$SC_OFFSET" >>runs'
@@ -314,6 +327,7 @@ usage() {
 	[[ $output == '[5,5]' ]]
 }
 
+# bats test_tags=asan:release
 @test "too_old and not_durable, 79" {
 	hold server
 	sc-log create rows
@@ -349,12 +363,14 @@ usage() {
 	[[ $stderr == *'unknown query parameters: bogus' ]]
 }
 
+# bats test_tags=asan:release
 @test "an end that is final is not told as a try to come" {
 	ten
 	run -66 --separate-stderr sc-sub "${url%/rows}/nothing"
 	[[ $stderr != *'trying again'* ]]
 }
 
+# bats test_tags=asan:release
 @test "nobody there, 69: --retry counts, --retry-for limits" {
 	gone=ws://127.0.0.1:$(free_port)/t
 	run -69 --separate-stderr sc-sub --retry 0 "$gone"
@@ -454,6 +470,7 @@ usage() {
 	[[ $(cat sub.out) == $'[null,{"a":1}]\n[null,{"$text":"text"}]' ]]
 }
 
+# bats test_tags=asan:release
 @test "a full disk under the output, 74; what was not written is not finished" {
 	ten
 	run -74 --separate-stderr bash -c 'sc-sub "$1" --offset 1 --count 2 --cursor c >/dev/full' bash "$url"
@@ -462,6 +479,7 @@ usage() {
 	run -74 bash -c 'sc-sub --help >/dev/full'
 }
 
+# bats test_tags=asan:release
 @test "the reader leaves: quiet, status 0" {
 	ten
 	run -0 --separate-stderr bash -o pipefail -c 'sc-sub "$1" --offset 1 | head -n 1' bash "$url"
@@ -481,6 +499,7 @@ usage() {
 	[[ $ended -eq 130 ]]
 }
 
+# bats test_tags=asan:release
 @test "two signals end it and leave its command running" {
 	ten
 	start sub sc-sub "$url" --offset earliest --exec 'echo $$ >child; exec sleep 3600'
@@ -492,6 +511,7 @@ usage() {
 	[[ $ended -eq 143 ]]
 }
 
+# bats test_tags=asan:release
 @test "works without a standard input, and takes none" {
 	ten
 	run -0 bash -c 'sc-sub "$1" --offset 10 --until-end <&-' bash "$url"
