@@ -412,6 +412,7 @@ def memory_once(b, stalled):
 
 
 def bench_memory(b):
+    """A subscriber that stalls catches up from the log, so the server must hold no rows for it."""
     ours, theirs = [], []
     for _ in range(max(1, b.rounds // 2)):
         theirs.append(memory_once(b, 0))
@@ -460,7 +461,10 @@ def sealed_log(b, name, rows):
 
 
 def bench_first(b):
-    """The first row of a read at a random offset, in a large log and in a small one, in turns (firstbench)."""
+    """The first row of a read at a random offset, in a large log and in a small one, in turns (firstbench).
+
+    The index finds the row, so the log's size must hardly matter. A new process can miss the 5 ms, because it spends most of its
+    time starting and loading shared libraries."""
     large, small = sealed_log(b, "large", 10_000_000), sealed_log(b, "small", 100_000)
     got = []
     for _ in range(b.rounds):
@@ -537,7 +541,9 @@ def append_one_by_one(child, row, seconds):
 def bench_pause(b):
     """Latency of single appends beside an appender of 20,000 rows a second, while sc-seal runs constantly.
 
-    sc-seal has one thread, so the baseline runs one process that only computes. A second baseline runs neither."""
+    sc-seal has one thread, so the baseline runs one process that only computes. A second baseline runs neither.
+    A busy core alone causes over half of the rise in p99, so the target applies to the first baseline: a seal must add little
+    more by holding the log."""
     log, row = b.path("pause"), b'{"event_ts":1790038800123456,"price":85565.0,"amount":0.015,"side":0,"id":643660480,"sym":"btcusd"}\n'
     subprocess.run([b.prog("sc-log"), "-q", "create", log], check=True)
     feeder = b.spawn(["sh", "-c", "'%s' --secs %d --rate 20000 2>/dev/null | '%s' append --quiet '%s'" % (
@@ -588,7 +594,7 @@ BENCHES = {"fanout": bench_fanout, "lagging": bench_lagging, "bulk": bench_bulk,
            "local_segments": lambda b: bench_local_segments(b, record),
            "options": lambda b: bench_options(b, record, missing),
            "raw": lambda b: bench_raw(b, record, missing),
-           "cursor": lambda b: bench_cursor(b, record, missing),
+           "cursor": lambda b: bench_cursor(b, record),
            "search": lambda b: bench_search(b, record, missing),
            "everyday": lambda b: bench_everyday(b, record, missing),
            "questions": lambda b: bench_questions(b, record),
@@ -601,7 +607,6 @@ BENCHES = {"fanout": bench_fanout, "lagging": bench_lagging, "bulk": bench_bulk,
            "feed_latency": lambda b: bench_feed_latency(b, record, missing),
            "arrow": lambda b: bench_arrow(b, record, missing),
            **pipeline_benches(record, missing)}
-# These take about 50 minutes on two 2 GHz cores.
 DEFAULT_GROUPS = ("capture", "split", "standby", "append", "bulk", "cursor", "durable", "transfer", "options", "raw",
                   "search", "everyday", "s3_replay", "s3_crowd", "fill", "outages", "channels", "questions", "streams", "feed_latency",
                   "reconnect")
