@@ -113,6 +113,10 @@ def append_cost(b: Any, recording: str, *options: str) -> tuple[float, float]:
 
 
 def bench_import(b: Any, record: Report) -> None:
+    """An import only adds the parsing of one field, so it may take twice the CPU time of a plain append.
+
+    Its memory must not grow with the input, which may be far larger.
+    """
     recording = b.path("recording")
     peaks = {}
     for form, spell_time, rows in ("dates", as_date, IMPORT_ROWS), ("epoch", str, IMPORT_ROWS), ("epoch", str, 10 * IMPORT_ROWS):

@@ -1,6 +1,11 @@
 """The cost of routine work on a very large archive, against one of 10,000 segments (rows of bench.py).
 
-A segment has a minute of rows. Only one hour of them and the newest are real; the rest are stand-ins.
+A large archive has pages, so that routine work need not read its whole list. No job may therefore cost more than twice as much
+as on the small archive, which is flat.
+
+A segment has a minute of rows. Only one hour of them and the newest are real. The rest are stand-ins, which the S3 mock
+computes on request and which are empty files in a directory, so the runs use --scrub none. Most of the group's time goes into
+the one run that lists all segments and writes their pages. `--archive-segments 60000 60000` is quicker.
 """
 
 import json

@@ -1,4 +1,9 @@
-"""sc-log check --expect against a read of the same period with --latest, in CPU time and memory (rows of bench.py)."""
+"""sc-log check --expect against a read of the same period with --latest, in CPU time and memory (rows of bench.py).
+
+A monitor repeats this check often, so a healthy one may take a tenth of the read's CPU time: it can stop once it has seen every
+channel. To call a channel silent, it must read the whole period, and may take 1.5 times as long as the read. Older rows should
+add little to either.
+"""
 
 import random
 import shutil

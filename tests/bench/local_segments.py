@@ -1,4 +1,9 @@
-"""Routine work on a log with 100,000 local segments against one with 10,000 (rows of bench.py)."""
+"""Routine work on a log with 100,000 local segments against one with 10,000 (rows of bench.py).
+
+A log must not slow down as it ages, so ten times the segments may cost at most twice the CPU time and memory. Only the first
+append after a reboot misses that. The index is never synced, so that append rebuilds it from the end of every segment, which
+takes ten times as long and three times the memory.
+"""
 
 import os
 import subprocess

@@ -1,4 +1,8 @@
-"""A merge of two logs by sc-catchup against reading each of them (rows of bench.py)."""
+"""A merge of two logs by sc-catchup against reading each of them (rows of bench.py).
+
+A merge only adds a comparison of times for each row, so it may take twice the CPU time of reading the logs apart. It streams, so
+its memory has a fixed limit. --time-from must also parse each row, which takes about twice as long, and has no target.
+"""
 
 import os
 import subprocess

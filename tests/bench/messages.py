@@ -123,7 +123,7 @@ def bench_messages(b, record, missing):
 
 
 def bench_routing(b, record):
-    """What a message costs the broker, without sockets."""
+    """What a message costs the broker, without sockets. Subscriptions that do not match must add next to nothing."""
     few, many = [], []
     for _ in range(b.rounds):
         out = subprocess.run([b.tool("routebench"), "100000", "10", "10000"], stdout=subprocess.PIPE, check=True, timeout=300).stdout

@@ -84,6 +84,7 @@ def bench_calls(b: Any, record: Report, missing: Report, log: str, sub: list[str
 
 
 def bench_constants(b: Any, record: Report) -> None:
+    """The cost may grow in proportion to the constants, but no faster: a long list must stay on the fast path."""
     rows = Path(b.path("symbols.ndjson"))
     rows.write_text("".join(f'{{"s":"S{i % 20_000 + 1}"}}\n' for i in range(FILTER_ROWS)))
     capture = [b.prog("sc-capture"), "-q", "--source-cmd", f"cat {rows}", "--exit-on-close", "1000", "--map"]
@@ -92,6 +93,7 @@ def bench_constants(b: Any, record: Report) -> None:
 
 
 def bench_options(b: Any, record: Report, missing: Report) -> None:
+    """A range of times should only add the search for its ends, and --payload at most one pass over each row."""
     log, rows = build_log(b)
     server, port = b.serve("--ring", "64K", "--max-replay", str(rows), log)
     sub = [b.prog("sc-sub"), "-q", f"ws://127.0.0.1:{port}/options"]

@@ -1,4 +1,9 @@
-"""What --outages adds to the CPU time of a replay (rows of bench.py)."""
+"""What --outages adds to the CPU time of a replay (rows of bench.py).
+
+The cost should follow the number of outages, and not the rows between them: each 1,000 outages may add a tenth to the time
+without the option. The cost for each outage is a small difference of two large times, so it needs an idle machine and many
+rounds.
+"""
 
 import resource
 import shutil

@@ -94,6 +94,10 @@ def bench_where(b, record):
 
 
 def bench_skip(b, record):
+    """The statistics of a log with a schema let --where skip segments, so it may take a tenth of a whole read's time.
+
+    It skips less in segments without the optional `groups` statistics.
+    """
     count, wanted = 3_000_000, 1000
     log = make_log(b, "skip", sample(b, ROW, count))
     subprocess.run([b.prog("sc-seal"), "--force", log], check=True)
@@ -179,6 +183,7 @@ def capture_cpu(b, path, count, options, expected):
 
 
 def bench_split(b, record):
+    """Messages that share a frame also share its overhead, so splitting must cost no more than separate frames."""
     count = 600_000
     separate, joined = sample(b, MESSAGE, count), b.path("joined")
     for parts in (3, 20):
@@ -191,6 +196,7 @@ def bench_split(b, record):
 
 
 def bench_capture(b, record):
+    """--log saves a pipe and a process, so it must be no slower. --evolve should cost nothing until a row drifts."""
     outputs = '| "$3" append --quiet "$4"', '--log "$4"', '--log "$4" --evolve'
     rounds = [[capture_once(b, 1_000_000, output) for output in outputs] for _ in range(b.rounds)]
     pipe, direct, evolving = zip(*rounds, strict=True)

@@ -211,6 +211,10 @@ def bench_queries(log: Recording, record: Report, scan_rounds: int) -> None:
 
 
 def bench_spellings(log: Recording, record: Report) -> None:
+    """Every statement must read only the fields and rows that its plain SELECT reads, so both of its ratios have the target 1.5.
+
+    PIVOT scans twice, and may take more CPU time.
+    """
     (log.root / "symbols.csv").write_text("symbol,weight\n" + "".join(f"S{n},1\n" for n in range(SYMBOLS)))
     options = ["--allow-dir", "."]
     for name, spelling in SPELLINGS.items():
@@ -225,6 +229,7 @@ def bench_spellings(log: Recording, record: Report) -> None:
 
 
 def bench_filters(log: Recording, record: Report, rounds: int) -> None:
+    """Each of these must stay on the fast path. A program that needs libjq takes many times as long as an equality."""
     for equality in dict.fromkeys(entry[1] for entry in FILTERS.values()):
         names = [name for name, entry in FILTERS.items() if entry[1] == equality]
         programs = [equality, *(FILTERS[name][0] for name in names)]

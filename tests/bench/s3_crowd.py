@@ -1,4 +1,7 @@
-"""Many subscribers that replay one S3 archive through sc-serve at once (rows of bench.py)."""
+"""Many subscribers that replay one S3 archive through sc-serve at once (rows of bench.py).
+
+A crowd must not exhaust the server's memory, or cause more than one download of the archive for each subscriber.
+"""
 
 import re
 import shutil

@@ -118,6 +118,11 @@ def reconnect_ms(b, count, tls_options):
 
 
 def bench_reconnect(b, record, missing):
+    """After a restart, all subscribers return at once. In a large crowd, each may take twice as long as in a small one.
+
+    It takes longer because the server also sends rows to those that have connected, and because the last ones wait out their
+    backoff. They have the time limits and backoff of sc-sub.
+    """
     what, against = f"{LARGE_CROWD:,} TLS reconnects on a live stream, ms each", f"{SMALL_CROWD:,} reconnects"
     if (limit := raise_file_limit()) < LARGE_CROWD + 1000:
         missing(what, against, f"ulimit -Hn is {limit}")

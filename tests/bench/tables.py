@@ -204,7 +204,11 @@ def bench_rounds(b: Any, record: Report, rounds: int) -> None:
 
 
 def bench_infer(b: Any, record: Report) -> None:
-    """The same rows with a schema and without one, and a tenth of them without one."""
+    """The same rows with a schema and without one, and a tenth of them without one.
+
+    Only the conversion has to find the types, so it may take twice as long as with a schema, and a query on the table a tenth
+    longer. Memory must not grow with the rows.
+    """
     rows, seal, sql = min(b.table_rows), b.prog("sc-seal"), b.prog("sc-sql")
     size, against = f"{rows / 1e6:g} M", "a typed log"
 
@@ -249,7 +253,7 @@ def bench_fields(b: Any, record: Report) -> None:
 
 
 def bench_rewrite(b: Any, record: Report) -> None:
-    """Rewriting is linear if its cost beside plain names stays the same for a longer query."""
+    """Rewriting is linear if its cost beside plain names, about 1.5 times their CPU time, stays the same for a longer query."""
     log, script = Path(b.path("clashing")), Path(b.path("query.sql"))
     rows = b'{"t":1,"T":2,"d":{"t":3,"T":4},"j":0}\n{"t":1,"T":2,"d":{"t":3,"T":4},"j":{"T":5}}\n'
     append = [b.prog("sc-log"), "append", "-q", "--create", "--evolve", log]

@@ -79,6 +79,10 @@ def proof(b: Any, log: str) -> tuple[int, str]:
 
 
 def bench_mirror(b: Any, record: Report, port: int, messages: str, log: str) -> None:
+    """sc-log append needs the same CPU time for a mirror as for a bulk append, so a mirror should reach 0.8 of that rate.
+
+    On two cores it reaches about 0.7, because it shares them with a decompressing sc-sub, which needs more than cat.
+    """
     copy, expected = b.path("copy"), proof(b, log)
     ours: list[float] = []
     theirs: list[float] = []
