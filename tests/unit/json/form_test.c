@@ -76,6 +76,8 @@ TEST(text_is_wrapped)
 	expect(true, "[ 1.5] up {", "t", "");
 	expect(true, "{\"a\":01}", "w", "malformed");
 	expect(true, "a,b\n1,2", "wt", "CSV");
+	expect(true, "2027-01-04 09:30:00,605 INFO started", "t", "");
+	expect(true, "2027-01-04 09:30:00,605,7", "w", "CSV");
 	expect(true, "hello, world\n{\n}", "twt", "jq -c");
 }
 
