@@ -170,6 +170,15 @@ is_empty() { [[ $(sc-log info --json "$1" | jq .rows) == 0 ]]; }
 	prints old sc-log read t --raw --since '2024-01-01 14:01 UTC' --until '2024-01-01 14:02 UTC'
 }
 
+@test "a Python log is imported in silence, and the advice for its traceback works" {
+	printf '%s\n' '2024-01-01 09:00:00,605 ERROR failed' 'Traceback (most recent call last):' '2024-01-01 09:00:01,000 INFO up' >old
+	run -65 import '."$text"[0:23] + " local"' --wrap t <old
+	[[ $output == *'line 2: '*'select(test("^20"))'* ]]
+	run -0 import '."$text"[0:23] | select(test("^20")) + " local"' --wrap t <old
+	[[ -z $output ]]
+	prints old sc-log read t --raw
+}
+
 @test "with a schema, the program gets the message as it arrived, and a bad time is not blamed on the schema" {
 	printf '%s\n' '{"t":1700000001}' '[1700000002,0,0,0]' '{"new":1}' '{"t":1700000003,"newer":1}' >old
 	import '.t? // .[0]?' --evolve t <old 2>err
