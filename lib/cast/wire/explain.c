@@ -96,6 +96,9 @@ int sc_refusal_err(const struct sc_refusal *r, const char *tried, struct sc_err 
 		rc = sc_err_set(err, SC_E_NOLOG, tried, "the server has no stream of that name");
 		if (r->detail[0])
 			sc_err_next(err, "it serves: %s", r->detail);
+		else
+			sc_err_next(err, "check the name, or create its log on the server with "
+					 "sc-log create");
 		break;
 	case SC_REFUSAL_TOO_SLOW:
 		rc = sc_err_set(err, SC_E_BUSY, tried,

@@ -121,6 +121,17 @@ usage() {
 	[[ $(sc-log info --json short | jq .rows) -eq 14 ]]
 }
 
+@test "the advice to create a missing stream works" {
+	mkdir empty
+	serve server --publish --dir empty
+	run -66 pub "ws://127.0.0.1:$port/jobs" <<<'{}'
+	[[ $output == *'create its log on the server with sc-log create' ]]
+	sc-log create empty/jobs
+	wait_for pub "ws://127.0.0.1:$port/jobs" </dev/null
+	pub "ws://127.0.0.1:$port/jobs" <<<'{}'
+	[[ $(sc-log read empty/jobs) == '[1,{}]' ]]
+}
+
 @test "refusals and their statuses" {
 	logs
 	run -66 --separate-stderr pub "$url/none" <<<'{}'
