@@ -14,7 +14,7 @@ searches=(
 	'1 SC_CONSUMER_SEEDS=RANGE tests/run.sh fault/consumer_promise'
 	'5 tests/model/run RANGE'
 	'1 tests/queries/differ RANGE --queries 200'
-	'1 SC_QUERY_SEEDS=RANGE tests/run.sh cli/sc-sql/sc-sql-agree'
+	'1 SC_QUERY_SEEDS=RANGE tests/run.sh --case S3 cli/sc-sql/sc-sql-agree'
 	'2 SC_QUOTED_SEEDS=RANGE tests/run.sh cli/sc-sql/sc-sql-decimal'
 	'8 SC_THREAD_SEEDS=RANGE tests/run.sh --case random cli/sc-catchup/parallel-filter'
 	'8 SC_FILTER_SEEDS=RANGE tests/run.sh --case random cli/readers/where-agree'

@@ -2,7 +2,7 @@
 
     strategy.py SCRIPT [RECORDING]...
 
-Each recording, and a generated feed with numbers, is captured over five connections, with two reconnects, a stop and a kill
+Each recording, or else a generated feed with numbers, is captured over five connections, with two reconnects, a stop and a kill
 between them. The script follows the log, follows sc-serve, and runs from cron, and at last gets a replay.
 All must print the same.
 """
@@ -132,7 +132,7 @@ def main():
     if sys.argv[1] == "--play":
         play(sys.argv[2])
         return
-    names = ["generated", *sys.argv[2:]]
+    names = sys.argv[2:] or ["generated"]
     with concurrent.futures.ThreadPoolExecutor(len(names)) as pool:
         print(*pool.map(run_trial, [sys.argv[1]] * len(names), names), sep="\n")
 

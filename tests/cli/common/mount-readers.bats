@@ -280,7 +280,7 @@ read_after_seal() { # KIND
 	sc-log check host/t
 }
 
-@test "a file that a live log lacks gives status 75 through a mount, and the advised verify finds the damage" {
+lacks_file() { # KIND...
 	for first in 1 6 11; do
 		add host/t $first $((first + 4))
 		sc-seal --force host/t
@@ -288,12 +288,12 @@ read_after_seal() { # KIND
 	add host/t 16 20
 	rm host/t/sealed/*06-*
 	host_files >before
-	for kind in bindfs bindfs-ro sshfs sshfs-ro; do
-		mount_host $kind $kind
+	for kind in "$@"; do
+		mount_host "$kind" "$kind"
 		for reader in $(readers); do
 			[[ $reader != info ]] || continue # it need not open a segment
 			echo "$reader through $kind"
-			run -75 --separate-stderr read_with "$reader" $kind/t
+			run -75 --separate-stderr read_with "$reader" "$kind/t"
 			advises_no_repair "$stderr"
 			[[ $(rows 1 5) == "$output"* ]]
 		done
@@ -301,6 +301,11 @@ read_after_seal() { # KIND
 	unchanged before
 	run -65 sc-log verify host/t
 }
+
+@test "a file that a live log lacks gives status 75 through a mount, and the advised verify finds the damage" { lacks_file sshfs; }
+
+# bats test_tags=release
+@test "so it does through bindfs and read-only mounts" { lacks_file bindfs bindfs-ro sshfs-ro; }
 
 # The journal is always one commit ahead of index.state, as it is during each sync. The reader is suspended at its first pause.
 # waits_for_record AGE: index.state is that old, and the reader finds later commits in the journal.
@@ -469,23 +474,28 @@ reports_damage() { # KIND
 # bats test_tags=release
 @test "real damage in a finished copy keeps its status through sshfs" { reports_damage sshfs; }
 
-@test "a finished copy or backup gives the results of its log through every mount" {
+copies_agree() { # KIND...
 	finished_log
 	cp -a t host/copy
 	cp -r t host/touched
 	rsync -a --exclude 'index.*' t/ host/unindexed
 	sc-log backup -q t host/backup
 	results t >expected
-	for kind in bindfs sshfs sshfs-ro; do
-		mount_host $kind $kind
+	for kind in "$@"; do
+		mount_host "$kind" "$kind"
 		for copy in copy touched unindexed backup; do
 			echo "$kind/$copy"
-			prints expected results $kind/$copy
-			sc-log restore -q restored/$kind-$copy --backup $kind/$copy
-			prints <(rows 1 6000) sc-log read restored/$kind-$copy
+			prints expected results "$kind/$copy"
+			sc-log restore -q "restored/$kind-$copy" --backup "$kind/$copy"
+			prints <(rows 1 6000) sc-log read "restored/$kind-$copy"
 		done
 	done
 }
+
+@test "a finished copy or backup gives the results of its log through sshfs" { copies_agree sshfs; }
+
+# bats test_tags=release
+@test "so it does through bindfs and a read-only sshfs" { copies_agree bindfs sshfs-ro; }
 
 results() { # LOG
 	sc-log read --times "$1" | md5sum

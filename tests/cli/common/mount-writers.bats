@@ -185,7 +185,7 @@ put() { curl -fsS -X PUT -d x "http://127.0.0.1:$port/v1/stream/$1"; }
 
 appended_or_ended() { lines appender.out "$1" || ! running appender; }
 
-@test "two appenders, a sealer and a follower lose and repeat nothing through 200 kills" {
+survives_kills() { # COUNT
 	local calls=(fdatasync pwrite64 flock) round call
 
 	mount_ntfs
@@ -193,7 +193,7 @@ appended_or_ended() { lines appender.out "$1" || ! running appender; }
 	start follower sc-log read -f m/t --from 1
 	start sealer sc-seal -q m/t --watch --interval 200ms --age 200ms
 	start_appender m/t
-	for ((round = 1; round <= 200; round++)); do
+	for ((round = 1; round <= $1; round++)); do
 		# The victim dies before its sync, in a write, or at a lock. If it has too few such calls, it dies at its exit.
 		call=${calls[round % 3]}
 		run -137 killed_at "$call" $((1 + round / 3 % 3)) -e inject=exit_group:signal=KILL sc-log append m/t <<<"-$round"
@@ -220,3 +220,8 @@ appended_or_ended() { lines appender.out "$1" || ! running appender; }
 	sc-log verify m/t
 	[[ $(sc-log info --json m/t | jq .rows) == "$(wc -l <stored)" && -n $(ls m/t/sealed) ]]
 }
+
+@test "two appenders, a sealer and a follower lose and repeat nothing through 45 kills" { survives_kills 45; }
+
+# bats test_tags=release
+@test "two appenders, a sealer and a follower lose and repeat nothing through 200 kills" { survives_kills 200; }

@@ -7,7 +7,12 @@ setup() { sc_setup; }
 teardown() { sc_teardown; }
 
 @test "no rotator makes the script lose a line without an outage" {
-	"$SC_TESTS/rotation/run" 1-2
+	"$SC_TESTS/rotation/run" 1
+}
+
+# bats test_tags=release
+@test "nor does one with another seed" {
+	"$SC_TESTS/rotation/run" 2
 }
 
 @test "a deleted file is not taken for a later one that has the same output" {

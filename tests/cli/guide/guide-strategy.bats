@@ -12,13 +12,15 @@ setup() {
 }
 teardown() { sc_teardown; }
 
-@test "it resets once for each connection, in every mode" {
-	recordings=()
-	if [[ -n ${SC_FEEDS-} ]]; then
-		tar --zstd -xf "$SC_FEEDS/recorded.tar.zst"
-		recordings=("$PWD"/recorded/*.ws.*)
-	fi
-	python3 -B "$SC_TESTS/books/strategy.py" "$PWD/strategy.sh" "${recordings[@]}" 3>&-
+resets_once() { python3 -B "$SC_TESTS/books/strategy.py" "$PWD/strategy.sh" "$@" 3>&-; }
+
+@test "it resets once for each connection, in every mode" { resets_once; }
+
+# bats test_tags=release
+@test "so it does on the real recordings" {
+	[[ -n ${SC_FEEDS-} ]] || skip 'SC_FEEDS is not set'
+	tar --zstd -xf "$SC_FEEDS/recorded.tar.zst"
+	resets_once "$PWD"/recorded/*.ws.*
 }
 
 @test "on a numbered feed, it never keeps its price across a missing number" {

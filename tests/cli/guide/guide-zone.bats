@@ -12,6 +12,7 @@ setup() {
 
 teardown() { sc_teardown; }
 
+# bats test_tags=release
 @test "01: record a feed" { follow_guide 01-record.md; }
 # bats test_tags=release
 @test "05: back up and restore" { follow_guide 05-backup.md; }

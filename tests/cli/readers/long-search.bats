@@ -11,12 +11,17 @@ setup() {
 }
 teardown() { sc_teardown; }
 
-@test "the first matches reach a pipe, and the search ends with its reader" {
-	for option in --payload:0 --reverse:0 --cursor=c:1; do
+ends_with_reader() { # OPTION:STATUS...
+	for option in "$@"; do
 		timeout "$SC_WAIT_S" sc-catchup t --where "$where" "${option%:*}" | head -2 >rows
 		[[ ${PIPESTATUS[0]} == "${option#*:}" && $(wc -l <rows) == 2 ]]
 	done
 }
+
+@test "the first matches reach a pipe, and the search ends with its reader" { ends_with_reader --payload:0; }
+
+# bats test_tags=release
+@test "so it does in reverse, and with a cursor" { ends_with_reader --reverse:0 --cursor=c:1; }
 
 @test "a terminal shows matches and progress, never on one line" {
 	start job env TERM=xterm script -qefc "echo \$\$ >pid; exec sc-log read t --where '.n == 40 or $where'" /dev/null

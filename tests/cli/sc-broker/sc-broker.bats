@@ -47,6 +47,7 @@ upgrade() {
 		-H 'Sec-WebSocket-Version: 13' -H 'Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==' "$@" "http://127.0.0.1:$port$path") || :
 }
 
+# bats test_tags=asan:release
 @test "--help and --version" {
 	run -0 --separate-stderr sc-broker --help
 	[[ $output == 'Usage: sc-broker [OPTION]...'* && -z $stderr ]]
@@ -83,6 +84,7 @@ upgrade() {
 	fi
 }
 
+# bats test_tags=asan:release
 @test "addresses that cannot be had: 78, 69" {
 	run -78 --separate-stderr timeout 60 sc-broker --listen 127.0.0.1:x
 	[[ $stderr == *"127.0.0.1:x"* ]]
@@ -173,6 +175,7 @@ subscribed() {
 	[[ $output != *'Bearer'* ]]
 }
 
+# bats test_tags=asan:release
 @test "token files that cannot be used: 66, 78" {
 	run -66 --separate-stderr sc-broker --token-file none
 	printf 'a b c\n' >tokens
@@ -237,6 +240,7 @@ subscribed() {
 	[[ -s home/.local/state/wsmsg/$port.state ]]
 }
 
+# bats test_tags=asan:release
 @test "a port that is taken does not cost the state" {
 	ready broker sc-broker --listen 127.0.0.1:0 --state s
 	SC_BROKER_URL=ws://127.0.0.1:$port sc-node ctl endpoint create kept
@@ -247,6 +251,7 @@ subscribed() {
 	same before s
 }
 
+# bats test_tags=asan:release
 @test "a broker that cannot say that it is ready leaves the state as it was" {
 	broker --state s
 	sc-node ctl subscribe e c
@@ -264,6 +269,7 @@ subscribed() {
 	[[ $output == 1 ]]
 }
 
+# bats test_tags=asan:release
 @test "two brokers do not write one state: 75 where it was named, a warning at the usual place" {
 	local port where
 
@@ -368,6 +374,7 @@ subscribed() {
 	wait_for dropped
 }
 
+# bats test_tags=asan:release
 @test "endpoints without a node are forgotten after --endpoint-idle" {
 	broker --endpoint-idle 200ms
 	sc-node ctl subscribe e c
@@ -375,6 +382,7 @@ subscribed() {
 	wait_for forgotten
 }
 
+# bats test_tags=asan:release
 @test "--ready-fd 1 prints the ready line, and the exit is clean" {
 	run -0 bash -o pipefail -c 'timeout 60 sc-broker --listen :0 --ready-fd 1 | head -n 1 | jq .pid | xargs kill'
 }

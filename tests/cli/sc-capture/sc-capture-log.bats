@@ -33,6 +33,7 @@ metric() { grep -qs "^sc_capture_$2{.*} $3\$" "$1.prom"; } # FILE NAME PATTERN
 	stored t <(echo '[17082,{"a":1}]')
 }
 
+# bats test_tags=asan:release
 @test "the log supplies a cursor in the URL's path" {
 	feed text '{"n":2}'
 	run -64 capture "$url/{cursor}" --resume .n --log t
@@ -71,6 +72,7 @@ metric() { grep -qs "^sc_capture_$2{.*} $3\$" "$1.prom"; } # FILE NAME PATTERN
 	saw asked /
 }
 
+# bats test_tags=asan:release
 @test "a usage error creates no log, and a log that cannot be created ends the capture" {
 	run -78 sc-capture ws+unix:none --log t --map '.['
 	run -64 sc-capture nonsense --log t
@@ -104,6 +106,7 @@ metric() { grep -qs "^sc_capture_$2{.*} $3\$" "$1.prom"; } # FILE NAME PATTERN
 	stored t <(rows 1 3)
 }
 
+# bats test_tags=asan:release
 @test "a first signal also waits for the last sync of a capture that is ending by itself" {
 	rows 1 1 | sc-log append -q --create t
 	ASAN_OPTIONS=detect_leaks=0 start capture strace -D -f -qq -o trace -P t/journal/*.journal -e trace=fdatasync -e inject=fdatasync:delay_enter=30s:when=1 \
@@ -144,6 +147,7 @@ candidate() { # NODE OPTION...
 		--log "$1/t" --store "$store" --poll 50ms --metrics-file "$1.prom" --metrics-interval 20ms "${@:2}"
 }
 
+# bats test_tags=asan:release
 @test "a standby connects only when it leads, and continues after the leader's last row" {
 	start_feed
 	candidate a

@@ -26,6 +26,7 @@ usage() {
 	[[ $stderr == "sc-capture: $words" ]]
 }
 
+# bats test_tags=asan:release
 @test "--help and --version" {
 	run -0 --separate-stderr sc-capture --help
 	[[ $output == 'Usage: sc-capture [OPTION]... URL'* && -z $stderr ]]
@@ -49,6 +50,7 @@ usage() {
 	[[ $stderr == *'--send=--quiet' ]]
 }
 
+# bats test_tags=asan:release
 @test "files that cannot be used" {
 	run -66 --separate-stderr sc-capture --send-file nofile ws://127.0.0.1:1/
 	[[ $stderr == "sc-capture: cannot read file 'nofile': No such file or directory; check the path" ]]
@@ -172,6 +174,7 @@ F
 	jq -es '.[2] | .connection == 2 and .down_ms >= 0' events
 }
 
+# bats test_tags=asan:release
 @test "the tries are spent, 69" {
 	feed text 1 cut
 	run -69 --separate-stderr sc-capture "$url" --retry 2 --retry-wait 50ms
@@ -224,6 +227,7 @@ peer.recv(1)
 	[[ $output == 1 && -z $stderr ]]
 }
 
+# bats test_tags=asan:release
 @test "a second writer of events that leaves does not hold up the data" {
 	feed text 1 close 1000 ''
 	run -0 --separate-stderr bash -c 'sc-capture "$1" --count 3 --retry-wait 20ms --events 6 6> >(exit 0)' bash "$url"

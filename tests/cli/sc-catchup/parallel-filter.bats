@@ -56,8 +56,8 @@ pick() {
 	picked=${*:state / 65536 % $# + 1:1}
 }
 
-@test "random programs and options give the same rows, messages, status and cursor" {
-	local seeds=${SC_THREAD_SEEDS:-1-8} program options
+seeds_agree() { # FIRST-LAST
+	local seeds=$1 program options
 
 	create_log u
 	for seed in $(seq "${seeds%-*}" "${seeds#*-}"); do
@@ -74,6 +74,11 @@ pick() {
 		agree --filter "$program" $options $picked
 	done
 }
+
+@test "random programs and options give the same rows, messages, status and cursor" { seeds_agree "${SC_THREAD_SEEDS:-1-3}"; }
+
+# bats test_tags=release
+@test "so do five more seeds" { seeds_agree 4-8; }
 
 @test "an error and a warning come at their rows" {
 	agree --filter '{pad} + (.data | del(.e))' --times -c cursor

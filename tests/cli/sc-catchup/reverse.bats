@@ -21,7 +21,12 @@ stops_at_middle() {
 
 @test "seeded histories give the rows, gaps and statuses of a forward replay" {
 	# shellcheck disable=SC2046 # one argument for each seed
-	python3 -B "$SC_TESTS/cli/sc-catchup/reversed.py" "$archive" $(seq "${SC_REVERSE_SEEDS:-2}")
+	python3 -B "$SC_TESTS/cli/sc-catchup/reversed.py" "$archive" $(seq "${SC_REVERSE_SEEDS:-1}")
+}
+
+# bats test_tags=release
+@test "so does another seed" {
+	python3 -B "$SC_TESTS/cli/sc-catchup/reversed.py" "$archive" 2
 }
 
 # bats test_tags=release

@@ -5,7 +5,12 @@ load ../../lib/common
 setup() { sc_setup; }
 teardown() { sc_teardown; }
 
-@test "each row of a generated feed is stored once, or refused with advice that works" {
-	run -0 "$SC_TESTS/imports/run" 1-25
+imports() { # FIRST-LAST
+	run -0 "$SC_TESTS/imports/run" "$1"
 	[[ $output == *' good seeds, '*' kills, '*' refusals, '* ]]
 }
+
+@test "each row of a generated feed is stored once, or refused with advice that works" { imports 1-10; }
+
+# bats test_tags=release
+@test "so it is with 15 more seeds" { imports 11-25; }

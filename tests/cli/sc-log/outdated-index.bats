@@ -150,19 +150,24 @@ refused_until_opened() {
 	[[ $ended == 0 && $(head -n 1 tails) != "$(tail -n 1 tails)" ]]
 }
 
-@test "1,000 reads of a busy log cause no rebuild" {
+reads_without_rebuild() { # COUNT
 	sc-log create t --journal-size 4K
 	start appender bash -c 'n=0; until [[ -e enough ]]; do echo $((n += 1)); sleep 0.002; done | sc-log append t'
 	start sealer sc-seal -q t --watch --interval 100ms --age 100ms --keep-rows 500
 	wait_for lines appender.out 1
 	exec 7<t/index.mdb # it loses its last link at the next rebuild
-	bash -ec 'for _ in {1..1000}; do sc-log tail -n 1 t; done' >tails
+	bash -ec "for _ in {1..$1}; do sc-log tail -n 1 t; done" >tails
 	touch enough
 	await appender
-	[[ $ended == 0 && $(wc -l <tails) == 1000 ]]
+	[[ $ended == 0 && $(wc -l <tails) == "$1" ]]
 	[[ $(head -n 1 tails) != "$(tail -n 1 tails)" ]]
 	[[ $(stat -L -c %h /dev/fd/7) == 1 ]]
 }
+
+@test "300 reads of a busy log cause no rebuild" { reads_without_rebuild 300; }
+
+# bats test_tags=release
+@test "nor do 1,000" { reads_without_rebuild 1000; }
 
 @test "readers find every row after ext4 is shut down and mounted again" {
 	local device

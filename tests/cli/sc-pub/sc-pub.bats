@@ -40,6 +40,7 @@ usage() {
 	[[ $stderr == "sc-pub: $words" ]]
 }
 
+# bats test_tags=asan:release
 @test "--help and --version" {
 	run -0 --separate-stderr sc-pub --help
 	[[ $output == 'Usage: sc-pub [OPTION]... URL'* && -z $stderr ]]
@@ -78,6 +79,7 @@ usage() {
 	[[ $output == '[6,{"a":6}]' ]]
 }
 
+# bats test_tags=asan:release
 @test "a row that waits for nothing is printed at once" {
 	logs
 	hold pub
@@ -156,6 +158,7 @@ usage() {
 	run -69 --separate-stderr pub --retry 0 "ws://127.0.0.1:$(free_port)/rows" <<<'{}'
 }
 
+# bats test_tags=asan:release
 @test "a stream without a log: offsets are null, and producers are unknown" {
 	hold server
 	serve server --publish live=-
@@ -182,6 +185,7 @@ usage() {
 	run -65 --separate-stderr pub -P p "$url/rows" <<<'[null,1]'
 }
 
+# bats test_tags=asan:release
 @test "a producer: lines that are numbered, and bare ones that are always new" {
 	logs
 	run -0 --separate-stderr pub -P n --numbered "$url/rows" <<<$'1\n2'
@@ -225,6 +229,7 @@ usage() {
 	[[ $(grep -c '^got' peer.out) -eq 2 ]]
 }
 
+# bats test_tags=asan:release
 @test "a lost connection with nothing in doubt is made again" {
 	liar text "$greeting" want 1 text '{"ok":[1]}' cut
 	hold pub
@@ -236,6 +241,7 @@ usage() {
 	[[ $ended -eq 143 ]]
 }
 
+# bats test_tags=asan:release
 @test "--at-least-once sends again what is in doubt" {
 	liar text "$greeting" want 1 cut
 	again() { [[ $(grep -c 'got {"a":1}' peer.out) -ge 3 ]]; }

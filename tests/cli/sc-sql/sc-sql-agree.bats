@@ -12,6 +12,11 @@ setup() {
 teardown() { sc_teardown; }
 
 @test "journals, segments, tables, archives and a pipe agree with Python in three time zones" {
+	"$SC_TESTS/queries/run" "${SC_QUERY_SEEDS:-1}"
+}
+
+# bats test_tags=release
+@test "so does an archive in S3" {
 	s3_mock
 	"$SC_TESTS/queries/run" "${SC_QUERY_SEEDS:-1}" --s3 s3://bucket
 }

@@ -13,6 +13,11 @@ setup() {
 
 teardown() { sc_teardown; }
 
+@test "48 random queries agree with plain DuckDB" {
+	"$SC_TESTS/queries/differ" 1 --queries 48
+}
+
+# bats test_tags=release
 @test "150 random queries agree with plain DuckDB" {
 	"$SC_TESTS/queries/differ" 1 --queries 150
 }

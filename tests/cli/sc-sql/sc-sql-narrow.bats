@@ -26,7 +26,7 @@ teardown() { sc_teardown; }
 
 fill() { # SEAL_OPTION...
 	sc-log append -q --create --mirror t <"$BATS_FILE_TMPDIR/rows"
-	sc-seal -q t --force "$@"
+	sc-seal -q t --force --level 1 "$@" # a higher level gains nothing on random bytes
 }
 
 # reads_at_most BYTES QUERY [OPTION...]: the result also equals that of the full view, which a transaction keeps.

@@ -21,8 +21,13 @@ refused() {
 	cast=$(grep -oP 'TRY_CAST.*? AS \w+(\[\])*\)' <<<"$stderr" | head -n 1)
 }
 
-@test "other rows, the selection and the table change no answer in silence" {
-	python3 -B "$SC_TESTS/queries/unrelated.py"
+@test "other rows and the selection change no answer in silence" {
+	python3 -B "$SC_TESTS/queries/unrelated.py" log
+}
+
+# bats test_tags=release
+@test "nor do they in a pipe or a table" {
+	python3 -B "$SC_TESTS/queries/unrelated.py" pipe table
 }
 
 @test "right queries are not refused, and get no warning" {

@@ -75,5 +75,10 @@ is_small() { # BYTES
 }
 
 @test "drifting feeds have the columns and answers of a scan" {
-	python3 -B "$SC_TESTS/drift/shapes.py" 1-3
+	python3 -B "$SC_TESTS/drift/shapes.py" 1
+}
+
+# bats test_tags=release
+@test "so do two more drifting feeds" {
+	python3 -B "$SC_TESTS/drift/shapes.py" 2-3
 }

@@ -77,6 +77,7 @@ for plain, nested in zip(rows, rows[3:]):
 	[[ -z $output && $stderr == *'Binder Error'*'"msg"'*'LINE 1: SELECT mgs'* ]]
 }
 
+# bats test_tags=asan:release
 @test "several logs without names are refused with a command that queries them all" {
 	mkdir logs
 	for name in a 'b c' d; do
@@ -90,6 +91,7 @@ for plain, nested in zip(rows, rows[3:]):
 	[[ $output == *NAME=LOG*'UNION ALL BY NAME' ]]
 }
 
+# bats test_tags=asan:release
 @test "mistakes on the command line name the fix" {
 	run -64 sc-sql 'FROM log' t
 	[[ $output == *'logs first'* ]]

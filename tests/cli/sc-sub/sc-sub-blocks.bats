@@ -290,7 +290,6 @@ both_got_all() {
 	(($(wc -l <want) < 8000)) # there are gaps
 }
 
-# bats test_tags=release
 @test "live rows are the same bytes although the server is killed among them" {
 	sc-log create t
 	serve server t
