@@ -10,6 +10,7 @@ import sys
 import tempfile
 import time
 import traceback
+from collections.abc import Callable
 
 ROOT = os.path.realpath(os.path.join(os.path.dirname(__file__), "..", ".."))
 BUILD = os.path.realpath(os.environ.get("SC_BUILD", os.path.join(ROOT, "build")))
@@ -228,6 +229,25 @@ def read_ready(fd, limit_s=LIMIT_S):
     return json.loads(text)
 
 
+def tagged(tags: str) -> Callable[[Callable], Callable]:
+    """Gives a test other tiers than its file, as in @tagged("release, asan:never")."""
+
+    def tag(function: Callable) -> Callable:
+        function.tags = set(tags.replace(",", " ").split())
+        return function
+
+    return tag
+
+
+def is_selected(function: Callable) -> bool:
+    """Whether the arguments, and the tags that tests/run.sh asks for, select this test."""
+    tags = getattr(function, "tags", set())
+    only, omit = (set(os.environ.get(name, "").replace(",", " ").split()) for name in ("SC_TEST_ONLY", "SC_TEST_OMIT"))
+    if tags & omit or (only and not tags & only):
+        return False
+    return any(text in function.__name__ for text in sys.argv[1:] or [""])
+
+
 class Lab:
     """Tests, run in order; each in an empty folder. Prints the count that tests/run.sh reads."""
 
@@ -240,12 +260,11 @@ class Lab:
 
     def main(self, base=None):
         passed = failed = skipped = 0
-        wanted = sys.argv[1:]
         top = tempfile.mkdtemp(prefix="sc-fault.", dir=base)
         top = os.path.realpath(top)
         for number, function in enumerate(self.tests):
             name = function.__name__
-            if wanted and not any(w in name for w in wanted):
+            if not is_selected(function):
                 continue
             folder = os.path.join(top, str(number))
             os.mkdir(folder)

@@ -19,7 +19,7 @@ import traceback
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.realpath(__file__)), "..", "fault"))
 sys.path.insert(0, os.path.dirname(os.path.realpath(__file__)))
 from clock import WALL, Clock  # noqa: E402
-from lab import BIN, LIMIT_S, ROOT, Wrong, check, environment, read_ready  # noqa: E402
+from lab import BIN, LIMIT_S, ROOT, Wrong, check, environment, is_selected, read_ready  # noqa: E402
 from web import ALLOWED, EXPOSED, METHODS, PREFIX, Sse, Wire, request, until  # noqa: E402
 
 REFERENCE = os.environ.get("SC_STREAMS_REFERENCE") == "1"
@@ -295,8 +295,7 @@ class Suite:
     def main(self):
         names = [t[0].__name__ for t in self.tests]
         check(len(names) == len(set(names)), "two tests have one name:", {n for n in names if names.count(n) > 1})
-        wanted = sys.argv[1:]
-        chosen = [t for t in self.tests if not wanted or any(w in t[0].__name__ for w in wanted)]
+        chosen = [t for t in self.tests if is_selected(t[0])]
         if REFERENCE:
             chosen = [t for t in chosen if not t[2]]
         top = os.path.realpath(tempfile.mkdtemp(prefix="sc-streams."))

@@ -46,7 +46,7 @@ runs() {
 	[[ $(xargs <ran) == "$1" ]]
 }
 
-# The same five cases are in a bats file and in a C file, whose own tiers are long and asan:release.
+# The same five cases are in a bats file, a C file and a Python file, whose own tiers are long and asan:release.
 selects_by_tags() { # SUITE/NAME
 	runs 'faster' --tier quick "$1"
 	runs 'untagged sanitized' --tier long "$1"
@@ -83,6 +83,19 @@ unsanitized release, asan:never'
 	done <<<"$tagged_cases" >>tests/unit/b_test.c
 	"${CC:-gcc}" -I"$SC_TESTS/unit" -o build/unit/b_test tests/unit/b_test.c
 	selects_by_tags unit/b
+}
+
+@test "so does the tag of a Python test" {
+	local name tags
+
+	install -D -t tests/fault "$SC_TESTS/fault/lab.py"
+	printf '%s\n' '#!/bin/sh' 'cd "$SC_ROOT" && exec python3 -B tests/fault/b.py "$@"' | install /dev/stdin tests/fault/b_test.sh
+	printf '%s\n' 'from lab import Lab, tagged' 'lab = Lab()' >tests/fault/b.py
+	while read -r name tags; do
+		printf '%s\n' @lab.test ${tags:+"@tagged(\"$tags\")"} "def $name(_): print('$name', file=open('ran', 'a'))"
+	done <<<"$tagged_cases" >>tests/fault/b.py
+	echo 'lab.main()' >>tests/fault/b.py
+	selects_by_tags fault/b
 }
 
 @test "the name of a program selects its directory" {
