@@ -6,7 +6,9 @@
 load ../lib/common
 
 setup_file() {
-	git -C "$SC_ROOT" archive "$(<"$BATS_TEST_DIRNAME/last")" | tar -x -C "$BATS_FILE_TMPDIR"
+	# The two programs link nothing from these modules, which are a third of the library.
+	git -C "$SC_ROOT" archive "$(<"$BATS_TEST_DIRNAME/last")" ':!lib/'{cast,durable,maintain,msg,sc,sql}'/*.c' |
+		tar -x -C "$BATS_FILE_TMPDIR"
 	env -u WERROR make -s -C "$BATS_FILE_TMPDIR" -j"$(nproc)" CFLAGS=-O0 build/bin/{sc-log,sc-capture}
 }
 
