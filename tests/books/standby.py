@@ -2,6 +2,8 @@
 
     standby.py SIMULATOR SEEDS [DIRECTORY]    with the recordings in DIRECTORY, or else with generated feeds
 
+SC_STANDBY_FEEDS names the feeds to play, if not all.
+
 Any finding fails, unless it is in KNOWN.
 The simulator counts the messages that fall under a limit of sc-capture(1) apart, by the limit's name:
 
@@ -16,6 +18,7 @@ To see a seed's runs, pipe timed.encode() of its feed into `standbysim SEED 1 tr
 """
 
 import collections
+import os
 import subprocess
 import sys
 from pathlib import Path
@@ -97,6 +100,8 @@ def main():
         feeds = {path.name.split(".")[0].lower(): timed.recorded(path) for path in sorted(directory.glob("*.ws.*"))}
     else:
         feeds = timed.generated()
+    if names := os.environ.get("SC_STANDBY_FEEDS"):
+        feeds = {name: feeds[name] for name in names.split()}
     found = set()
     for name, lines in feeds.items():
         runs = list(simulate(simulator, lines, 0, seeds))

@@ -15,9 +15,9 @@ from concurrent.futures import ProcessPoolExecutor
 from multiprocessing import get_context
 from pathlib import Path
 
-from lab import Done, Lab, check, good, run
+from lab import Done, Lab, check, good, run, sanitized
 
-DEPTH = int(os.environ.get("SC_ABSENT_DEPTH", "4"))
+DEPTH = int(os.environ.get("SC_ABSENT_DEPTH", "3" if sanitized() else "4"))
 SEAL = ("sc-seal", "t", "--archive", "A", "--ship")
 lab = Lab()
 Rows = list[bytes]

@@ -14,7 +14,7 @@ import threading
 import time
 
 from hostile_peer import BINARY, CLOSE, PATIENT, PING, PONG, TEXT, WebSocket, frame, raise_file_limit
-from lab import LIMIT_S, Lab, Program, Wrong, check, read_ready, sanitized, until
+from lab import LIMIT_S, Lab, Program, Wrong, check, read_ready, sanitized, tagged, until
 
 lab = Lab()
 FULL = os.environ.get("SC_HOSTILE") == "full"
@@ -557,6 +557,7 @@ def stopped_and_started(folder):
 
 
 @lab.test
+@tagged("release")
 def a_thousand_nodes(folder):
     n = count(300, 1000) if sanitized() else 1000
     with Broker(folder) as b:
@@ -584,6 +585,7 @@ def a_thousand_nodes(folder):
 
 
 @lab.test
+@tagged("release")
 def a_hundred_thousand_subscriptions(folder):
     endpoints, each = (20, 1000) if sanitized() else (100, 1000)
     with Broker(folder) as b:

@@ -11,7 +11,7 @@ import signal
 import time
 
 from health_host import Host
-from lab import Lab, check, until
+from lab import Lab, check, tagged, until
 
 HOUR, DAY = 3600, 86400
 lab = Lab()
@@ -223,6 +223,7 @@ def broken_jobs(folder, units):
 
 
 @lab.test
+@tagged("release")
 def month_from_a_shell(folder):
     month(folder, units=False)
 
@@ -238,6 +239,7 @@ def broken_jobs_from_a_shell(folder):
 
 
 @lab.test
+@tagged("release")
 def broken_jobs_with_units(folder):
     broken_jobs(folder, units=True)
 

@@ -20,7 +20,7 @@ import zlib
 from clock import MONOTONIC, Clock
 from hostile_peer import (BINARY, CLOSE, KEY, PATIENT, PING, PONG, TEXT, Peer, WebSocket, World, answer, close_frame, frame, head_of,
                           raise_file_limit, upgrade)
-from lab import LIMIT_S, Lab, Program, Skip, Wrong, check, read_all, read_ready, sanitized, until
+from lab import LIMIT_S, Lab, Program, Skip, Wrong, check, read_all, read_ready, sanitized, tagged, until
 
 lab = Lab()
 FULL = os.environ.get("SC_HOSTILE") == "full"
@@ -312,6 +312,7 @@ def half_open(folder):
 
 
 @lab.test
+@tagged("asan:release")
 def a_flood_of_pings(folder):
     with World(folder) as w:
         before, files = w.memory(), w.files_open()
@@ -349,6 +350,7 @@ def pings_back_to_back(folder):
 
 
 @lab.test
+@tagged("asan:release")
 def a_subscriber_that_talks(folder):
     with World(folder) as w:
         before, files = w.memory(), w.files_open()
@@ -462,6 +464,7 @@ def too_many_from_one_address(folder):
 
 
 @lab.test
+@tagged("asan:release")
 def no_descriptors_left(folder):
     with World(folder, "--publish", files=64) as w:
         files = w.files_open()
@@ -488,6 +491,7 @@ def no_descriptors_left(folder):
 
 
 @lab.test
+@tagged("asan:release")
 def comers_and_goers(folder):
     with World(folder) as w:
         # the first round warms the allocator up, and what it keeps for good is not counted
@@ -557,6 +561,7 @@ def leaving_in_the_middle_of_a_replay(folder):
 
 
 @lab.test
+@tagged("asan:release")
 def stalled_subscribers(folder):
     n = count(20, 200)
     with World(folder, "--ping", "none") as w:
@@ -657,6 +662,7 @@ def publishers_that_send_garbage(folder):
 
 
 @lab.test
+@tagged("asan:release")
 def publishers_with_much_outstanding(folder):
     with World(folder, "--publish") as w:
         p = WebSocket(w.port, "/s?publish")
@@ -675,6 +681,7 @@ def publishers_with_much_outstanding(folder):
 
 
 @lab.test
+@tagged("asan:release")
 def publishers_that_read_no_replies(folder):
     with World(folder, "--publish", "--ping", "1s", "--pong-timeout", "1s", manual_clock=True) as w:
         before, files = w.memory(), w.files_open()

@@ -19,7 +19,8 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 sys.path.insert(0, os.path.dirname(__file__))
-from lab import BUILD, LIMIT_S, ROOT, Lab, Program, Skip, Wrong, check, good, offset_of, read_all, run, until, verify, whole_lines
+from lab import (BUILD, LIMIT_S, ROOT, Lab, Program, Skip, Wrong, check, good, offset_of, read_all, run, tagged, until, verify,
+                 whole_lines)
 
 lab = Lab()
 MOUNT = os.path.join(ROOT, "tests/lib/mount.sh")
@@ -338,11 +339,13 @@ def through_bindfs(folder):
 
 
 @lab.test
+@tagged("release")
 def through_sshfs_with_its_cache(folder):
     try_mount(folder, "sshfs")
 
 
 @lab.test
+@tagged("release")
 def through_sshfs_without_its_cache(folder):
     try_mount(folder, "sshfs-uncached")
 

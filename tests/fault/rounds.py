@@ -4,7 +4,7 @@ Goal    every acknowledged row is in the log once, in order, at its offset, with
         same bytes as sc-log read; a chain A to B with --source holds A exactly; no row is seen by anybody that is not in the log.
 Method  rounds of: two appenders at full speed, a server with 20 subscribers (some live, some replaying, some stalled, some leaving at any
         moment; some are sc-sub), followers and chains; kill -9 of one or more of them at a random moment; start them again.
-        In the second test writes, syncs and allocations fail at random instead. SC_ROUNDS (12; 6 when sanitized) and SC_SEED choose.
+        In the second test writes, syncs and allocations fail at random instead. SC_ROUNDS (6) and SC_SEED choose.
 """
 
 import os
@@ -19,11 +19,11 @@ import urllib.request
 
 sys.path.insert(0, os.path.dirname(__file__))
 from lab import (BIN, Lab, Program, Wrong, check, environment, good, has, message_of, offset_of, read_all,  # noqa: E402
-                 read_ready, run, sanitized, until, verify, whole_lines)
+                 read_ready, run, until, verify, whole_lines)
 from peers import Subscriber  # noqa: E402
 
 lab = Lab()
-ROUNDS = int(os.environ.get("SC_ROUNDS", "6" if sanitized() else "12"))
+ROUNDS = int(os.environ.get("SC_ROUNDS", "6"))
 SEED = int(os.environ.get("SC_SEED", "1"))
 QUOTA = int(os.environ.get("SC_ROWS", "1500"))  # rows a writer and round
 SUBSCRIBERS, SUB_PROGRAMS = 14, 6

@@ -6,6 +6,8 @@
 load ../lib/common
 load places
 
+servers_options=(--no-moto)
+
 setup() {
 	places_setup
 }
@@ -24,23 +26,26 @@ whole() {
 	same all got
 }
 
-@test "written and read, on both servers" {
-	for server in "$weed" "$moto"; do
-		at "$server"
-		rm -rf t
-		[[ $server == "$weed" ]] || shelf=$shelf-moto
-		make_log 2000
-		run -0 --separate-stderr sc-seal t --target 8K --archive "$shelf" --keep-local 1ms
-		[[ -z $output && -z $stderr && -z $(find t/sealed -name '*.zst') ]]
-		whole
-		[[ $(sc-catchup "$shelf/t" --from 1234 --to 1235 | wc -l) -eq 2 ]]
-		[[ $(sc-catchup "$shelf/t" --verify | cut -d ' ' -f 3) -eq 2000 ]]
-		run -0 --separate-stderr sc-seal t --target 8K --archive "$shelf" --keep-archive 2K --json
-		[[ $(jq '.expired | length' <<<"$output") -gt 0 ]]
-		run -79 sc-catchup "$shelf/t" --from 1
-		sc-catchup "$shelf/t" >got
-		same <(tail -n "$(wc -l <got)" all) got
-	done
+write_and_read() {
+	make_log 2000
+	run -0 --separate-stderr sc-seal t --target 8K --archive "$shelf" --keep-local 1ms
+	[[ -z $output && -z $stderr && -z $(find t/sealed -name '*.zst') ]]
+	whole
+	[[ $(sc-catchup "$shelf/t" --from 1234 --to 1235 | wc -l) -eq 2 ]]
+	[[ $(sc-catchup "$shelf/t" --verify | cut -d ' ' -f 3) -eq 2000 ]]
+	run -0 --separate-stderr sc-seal t --target 8K --archive "$shelf" --keep-archive 2K --json
+	[[ $(jq '.expired | length' <<<"$output") -gt 0 ]]
+	run -79 sc-catchup "$shelf/t" --from 1
+	sc-catchup "$shelf/t" >got
+	same <(tail -n "$(wc -l <got)" all) got
+}
+
+@test "written and read, on SeaweedFS" { write_and_read; }
+
+# bats test_tags=release
+@test "written and read, on moto" {
+	at_own_moto
+	write_and_read
 }
 
 @test "behind a web server, by ranges, without a listing" {

@@ -86,6 +86,7 @@ polyfill_across_restart() {
 	prints page.out sc-log read t
 }
 
+# bats test_tags=release
 @test "event-source-polyfill resumes across a restart of sc-streams" {
 	polyfill_across_restart '/v1/stream/t?offset=-1&live=sse' data sc-streams d --log t=t
 	[[ $(jq -cs add page.out) == '[1,2,3,4,5]' ]]

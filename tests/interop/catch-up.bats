@@ -73,6 +73,7 @@ caught_up() { # caught_up ARGUMENT...: all rows, into got
 	run -66 sc-sub "$url/t" --offset 1 --catch-up --archive s3://no-such-bucket/t --quiet
 }
 
+# bats test_tags=release
 @test "from behind https, with an authority of one's own" {
 	openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes -days 2 -keyout key.pem -out ca.pem \
 		-subj /CN=localhost -addext 'subjectAltName=DNS:localhost,IP:127.0.0.1' 2>/dev/null

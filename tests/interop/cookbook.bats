@@ -171,6 +171,7 @@ postgresql_scenario() {
 	postgresql_scenario equal_changes
 }
 
+# bats test_tags=release
 @test "PostgreSQL: a missing or wrong password fails the capture and its check" {
 	postgresql_scenario postgresql_logins
 }

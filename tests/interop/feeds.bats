@@ -18,6 +18,7 @@ scenario() { play scenarios "$@"; }
 	scenario disconnects
 }
 
+# bats test_tags=release
 @test "resumable feeds have no gap or duplicate across kill -9 of the pipeline" {
 	scenario kills
 }
@@ -26,7 +27,12 @@ scenario() { play scenarios "$@"; }
 	scenario direct
 }
 
-@test "each mock fails at the expected step when a required option is omitted" {
+@test "Discord's mock fails at the expected step when a required option is omitted" {
+	scenario omissions discord
+}
+
+# bats test_tags=release
+@test "so does every mock" {
 	scenario omissions
 }
 

@@ -89,6 +89,7 @@ start_minio() {
 	sc-log check data/feed
 }
 
+# bats test_tags=release
 @test "the overview counts a capture that has died and lists it first, and its outage is an upper bound" {
 	for n in {1..30}; do
 		sc-log create -q "data/log$n"
@@ -104,6 +105,7 @@ start_minio() {
 	sc-log check data/log27
 }
 
+# bats test_tags=release
 @test "a missing backup has no size, and the page's command replaces it" {
 	create t
 	mkdir -p 'my <b>disk/backup'
@@ -128,6 +130,7 @@ start_minio() {
 	browse replica follower
 }
 
+# bats test_tags=release
 @test "the dashboard waits for its log, shows a recorded file as text, and follows a recreated log" {
 	record_file access
 	serve_data

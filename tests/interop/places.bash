@@ -41,6 +41,12 @@ places_setup() {
 # at PORT: S3 is asked there.
 at() { export AWS_ENDPOINT_URL=http://127.0.0.1:$1; }
 
+# Starts moto for this test alone, in a file whose other tests do not need it. S3 is then asked there.
+at_own_moto() {
+	peer moto "${python_new[@]}" "$SC_TESTS/interop/s3servers.py" --moto --dir "$PWD"
+	at "$port"
+}
+
 # faults PORT LINE...: a proxy to that server with this plan; more of its options in proxy_options. Sets port and url.
 faults() {
 	local to=$1

@@ -15,5 +15,6 @@ server_case() { python3 -B "$SC_TESTS/interop/server_cases.py" "$1" 3>&-; }
 @test "NATS: large, empty and binary payloads are kept, and a refusal ends the capture" { server_case nats_limits; }
 @test "NATS: the advised edits store JSON and binary payloads" { server_case nats_advice; }
 @test "NATS: a missing or wrong token fails the capture and its check" { server_case nats_logins; }
+# bats test_tags=release
 @test "ntfy: a missing or wrong token fails the capture and its check" { server_case ntfy_logins; }
 @test "ntfy: the capture continues after two expiries of its cursor" { server_case ntfy_expiries; }

@@ -15,5 +15,7 @@ drill() {
 
 @test "Nchan: its event ids confirm no replay" { drill nchan; }
 @test "Nchan: --sequence confirms exactly the complete replays" { drill nchan --sequence .; }
+# bats test_tags=release
 @test "ntfy: its message ids confirm no replay" { drill ntfy; }
+# bats test_tags=release
 @test "ntfy: --sequence confirms exactly the complete replays" { drill ntfy --sequence .message; }

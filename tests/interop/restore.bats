@@ -7,6 +7,8 @@
 load ../lib/common
 load places
 
+servers_options=(--no-moto)
+
 setup() {
 	places_setup
 }
@@ -73,7 +75,7 @@ check_restored() {
 
 # bats test_tags=release
 @test "killed at full speed, restored from moto" {
-	at "$moto"
+	at_own_moto
 	lose_it 2
 	check_restored
 }

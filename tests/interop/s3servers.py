@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Two S3 servers of other people on loopback, each with a bucket "prod": SeaweedFS (weed) and moto.
 
-    s3servers.py --ready FILE --dir FOLDER [--no-moto | --minio]
+    s3servers.py --ready FILE --dir FOLDER [--no-moto | --moto | --minio]
 
 The ready file is JSON: {"port": weed's, "weed": ..., "moto": ..., "filer": weed's plain HTTP server of the same files}.
 Ends both when it is ended. The credentials are KEY_ID and SECRET below; moto takes any.
@@ -136,6 +136,8 @@ def minio(folder):
 def start(options):
     if options.minio:
         return {"port": minio(options.dir)}
+    if options.moto:
+        return {"port": moto(options.dir)}
     ports = dict(zip(("weed", "filer"), weed(options.dir)))
     if not options.no_moto:
         ports["moto"] = moto(options.dir)
@@ -147,6 +149,7 @@ def main():
     parser.add_argument("--ready", required=True)
     parser.add_argument("--dir", required=True)
     parser.add_argument("--no-moto", action="store_true")
+    parser.add_argument("--moto", action="store_true")
     parser.add_argument("--minio", action="store_true")
     options = parser.parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(0))

@@ -180,6 +180,7 @@ for number in range(1000):
 	client --offset $((last + 1)) --count 1 "$url/trades" >got
 }
 
+# bats test_tags=release
 @test "streamcast 0.1.0 subscribes from the start" { subscribes 1; }
 # bats test_tags=release
 @test "streamcast 0.1.0 passes from replay into live, and ends with the server" { goes_live 1; }
@@ -211,6 +212,7 @@ for number in range(1000):
 # bats test_tags=release
 @test "the newest streamcast is dropped over protocol 4 when too slow" { is_too_slow 4; }
 
+# bats test_tags=release
 @test "the newest streamcast subscribes over protocol 5" { subscribes 5; }
 @test "the newest streamcast passes from replay into live over protocol 5" { goes_live 5; }
 @test "the newest streamcast resumes over protocol 5" { resumes 5; }

@@ -193,6 +193,7 @@ survives_being_slow() {
 	offsets subscriber.out | diff - <(seq 3001)
 }
 
+# bats test_tags=release
 @test "sc-sub reads from a streamcast 0.1.0 server" { reads old; }
 # bats test_tags=release
 @test "sc-sub resumes from its cursor after kill -9, at 0.1.0" { resumes_after_kill old; }

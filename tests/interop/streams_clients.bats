@@ -164,6 +164,7 @@ live() {
 	[[ $stderr == *'the stream is closed' ]]
 }
 
+# bats test_tags=release
 @test "what is there, then what comes by long-polls, up to the close" { both live long-poll; }
 @test "what is there, then what comes by server-sent events, up to the close" { both live sse; }
 

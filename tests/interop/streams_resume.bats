@@ -47,6 +47,7 @@ follows_a_restart() { # MODE
 	follows_a_restart default
 }
 
+# bats test_tags=release
 @test "the official client does so with server-sent events" {
 	follows_a_restart sse
 }

@@ -52,6 +52,7 @@ not_passed() {
 	[ "$ended" -eq 0 ]
 }
 
+# bats test_tags=release
 @test "without subscriptions, it also passes on a store in memory" {
 	isolate_network || :
 	ready server "${in_network[@]}" sc-streams --store memory --listen 127.0.0.1:0 --long-poll 500ms
@@ -67,12 +68,14 @@ not_passed() {
 	[ "$output" = good ]
 }
 
+# bats test_tags=release
 @test "the official client reads all with live: false if --max-read allows it" {
 	serve_streams --max-read 4M
 	run -0 env DS_PAGES=1 timeout 60 node "$packages/client.mjs" catch-up
 	[ "$output" = good ]
 }
 
+# bats test_tags=release
 @test "the official client produces, and follows by long-poll to the end of the stream: JSON, bytes" {
 	serve_streams
 	run timeout 100 node "$packages/client.mjs" long-poll

@@ -153,6 +153,7 @@ check_sealers() {
 	check_readers
 }
 
+# bats test_tags=release
 @test "every reader prints the whole history from a bucket" {
 	in_bucket
 	check_readers
@@ -184,6 +185,7 @@ check_sealers() {
 	check_sealers
 }
 
+# bats test_tags=release
 @test "every sealer keeps a bucket up to date" {
 	in_bucket
 	check_sealers

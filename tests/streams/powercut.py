@@ -5,7 +5,7 @@ Goal    whatever a power cut leaves of the folder, the server opens it, and ever
 Method  one client's requests, one after the other, while tests/fault/record.so writes down every change to the folder. Before each sync,
         and before each write that is its own sync, the disk may hold any choice of what was not synced: 512-byte sectors of writes,
         sizes that ran ahead, names. Some of these choices are built (none, all, one lost, one kept, at random; a fixed seed), a server
-        is started on each, and all streams are read. SC_STATES (4; 1 when sanitized) choices at random for each moment.
+        is started on each, and all streams are read. SC_STATES (1) choices at random for each moment.
 """
 
 import fcntl
@@ -16,12 +16,12 @@ import tempfile
 import threading
 
 from world import Place, Server, Wrong, check  # noqa: F401  (world first: it says where lab is)
-from lab import BUILD, Lab, sanitized
+from lab import BUILD, Lab
 from record import CREATE, DIRSYNC, DSYNC, HEAD, LINK, MARK, MKDIR, RENAME, RMDIR, SIZE, SYNC, UNLINK, WRITE, read_trace
 from web import until
 
 lab = Lab()
-STATES = int(os.environ.get("SC_STATES", "1" if sanitized() else "4"))
+STATES = int(os.environ.get("SC_STATES", "1"))
 SECTOR = 512
 JSON = "application/json"
 

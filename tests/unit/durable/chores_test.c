@@ -351,7 +351,7 @@ static int produce(const char *path)
 }
 
 /* A reader of very many streams must not fill the memory with when it read which. */
-TAGGED_TEST(last_accesses_of_very_many_streams_are_stored_soon, "long, asan:release")
+TAGGED_TEST(last_accesses_of_very_many_streams_are_stored_soon, "release, asan:release")
 {
 	struct sc_ds_settings set = settings();
 

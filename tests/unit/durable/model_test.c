@@ -653,7 +653,7 @@ TAGGED_TEST(random_sequences, "long, asan:release")
 	}
 }
 
-TAGGED_TEST(the_engine_on_slatedb_does_what_the_oracle_does, "long, asan:release")
+TAGGED_TEST(the_engine_on_slatedb_does_what_the_oracle_does, "release, asan:release")
 {
 	const char *more = getenv("SC_DS_SEEDS");
 	uint64_t count = 4 + (more ? strtoull(more, NULL, 10) : 0);

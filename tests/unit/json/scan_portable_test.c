@@ -1,4 +1,5 @@
 /* The scanner's tests again, linked with scan_portable.c. */
+// run: tags asan:release
 /* NOLINTBEGIN(bugprone-suspicious-include) */
 #include "scan_test.c"
 

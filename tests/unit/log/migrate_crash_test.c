@@ -133,7 +133,7 @@ TEST(dies_at_every_call)
 	every_call(EMPTY_JOURNAL, TEAR);
 }
 
-TEST(fails_at_every_call)
+TAGGED_TEST(fails_at_every_call, "release")
 {
 	every_call(ROWS_IN_JOURNAL, FAIL_ONCE);
 	every_call(EMPTY_JOURNAL, FAIL_ONCE);

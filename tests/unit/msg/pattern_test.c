@@ -160,7 +160,7 @@ static void random_text(char *out, const char *letters, size_t most)
 	out[len] = 0;
 }
 
-TEST(a_router_finds_what_a_try_of_all_finds)
+TAGGED_TEST(a_router_finds_what_a_try_of_all_finds, "asan:release")
 {
 	struct sc_router r = { 0 };
 

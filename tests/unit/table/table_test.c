@@ -361,7 +361,7 @@ TAGGED_TEST(large_rows_are_sorted_beyond_the_memory_limit, "long, asan:release")
 	finish();
 }
 
-TAGGED_TEST(the_widest_schema_fits, "long, asan:release")
+TAGGED_TEST(the_widest_schema_fits, "release, asan:release")
 {
 	struct sc_bytes schema = { .max = 1 << 20 }, row = { .max = 1 << 20 };
 	char query[700];

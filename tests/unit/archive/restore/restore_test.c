@@ -739,12 +739,12 @@ TAGGED_TEST(dies_at_every_call, "long, asan:release")
 	every_call(DIE, 0, 200);
 }
 
-TAGGED_TEST(dies_in_every_write, "long, asan:release")
+TAGGED_TEST(dies_in_every_write, "release, asan:release")
 {
 	every_call(TEAR, 300, 400);
 }
 
-TAGGED_TEST(fails_at_every_call, "long, asan:release")
+TAGGED_TEST(fails_at_every_call, "release, asan:release")
 {
 	every_call(FAIL_ONCE, 300, 400);
 }

@@ -139,7 +139,7 @@ TEST(compaction_dies_at_every_call)
 	every_call(COMPACT, TEAR);
 }
 
-TEST(compaction_fails_at_every_call)
+TAGGED_TEST(compaction_fails_at_every_call, "release")
 {
 	every_call(COMPACT, FAIL_ONCE);
 }
@@ -149,7 +149,7 @@ TEST(removal_dies_at_every_call)
 	every_call(REMOVE, DIE);
 }
 
-TEST(removal_fails_at_every_call)
+TAGGED_TEST(removal_fails_at_every_call, "release")
 {
 	every_call(REMOVE, FAIL_ONCE);
 }
