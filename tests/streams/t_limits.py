@@ -2,7 +2,7 @@
 
 import threading
 
-from lab import check
+from lab import check, tagged
 from web import Gone, after, off, request, until
 from world import test
 
@@ -128,6 +128,7 @@ def long_values_in_fields(p):
 
 
 @test
+@tagged("asan:release")
 def a_large_message_while_others_write(p):
     s, t = p.text(), p.text()
     done = []

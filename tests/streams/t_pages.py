@@ -4,7 +4,7 @@ import json
 import os
 import random
 
-from lab import check, until
+from lab import check, tagged, until
 from web import Wire, after, request
 from world import test
 
@@ -73,6 +73,7 @@ def pages_in_a_row(p):
 
 
 @test(ours=True)
+@tagged("asan:release")
 def pages_in_a_row_that_nobody_takes(p):
     """The system has no room left when the next answer begins, or inside its head."""
     rng = random.Random(7)
@@ -85,6 +86,7 @@ def pages_in_a_row_that_nobody_takes(p):
 
 
 @test(ours=True, options=["--max-read", "64MiB"])
+@tagged("asan:release")
 def pages_that_are_taken_while_they_are_sent(p):
     rng = random.Random(8)
     for kind in ("text/plain", JSON):

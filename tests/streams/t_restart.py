@@ -2,7 +2,7 @@
 
 import os
 
-from lab import check
+from lab import check, tagged
 from t_create import stamp
 from web import after, until
 from world import Place, Server, test
@@ -161,6 +161,7 @@ def a_new_life_is_new_after_a_restart(p):
 
 
 @test(ours=True)
+@tagged("asan:release")
 def a_thousand_streams_survive(p):
     def run(q):
         with q.wire() as w:

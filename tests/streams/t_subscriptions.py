@@ -10,7 +10,7 @@ import time
 
 from clock import preload
 from hooks import Receiver, Sub, b64, events, free_port, gated
-from lab import check
+from lab import check, tagged
 from web import PREFIX, ZERO, after, off, request, until
 from world import Place, Server, Stream, test
 
@@ -442,6 +442,7 @@ def claims_at_once_give_one_lease(p):
 
 
 @test(ours=True, options=ON, manual_clock=True)
+@tagged("asan:release")
 def a_wake_tells_of_a_thousand_streams_and_the_next_of_the_rest(p):
     s = Sub(p, "s")
     s.pull("w", pattern="many/*")

@@ -119,7 +119,7 @@ TEST(recover_torn_commit_of_many_blocks)
 	tear(2, 40000, 60011, 0);
 }
 
-TEST(recover_bit_flips)
+TAGGED_TEST(recover_bit_flips, "asan:release")
 {
 	uint64_t last = make_log(5, 2);
 	off_t used = journal_used();
