@@ -144,6 +144,13 @@ def subscribe_to_history(world: World, log: Log) -> None:
             audit_output(world, command, result, [world.rows.get(line) for line in result.lines], view_of_log(world, log))
 
 
+def retire_consumer(world: World, log: Log, name: str, is_known: bool) -> None:
+    retire = f"sc-log retire {log.path} --consumer {name}"
+    world.shell.note(retire)
+    if (result := world.shell.query(retire)).status and is_known and not world.incident:
+        world.fault("no-cause", f"{retire} failed, and the model finds nothing wrong; {result}")
+
+
 @operation(2, on="local")
 def subscribe(world: World, log: Log) -> None:
     """A subscriber resumes after a row, often the last one that the log has deleted. Another one starts at the earliest."""
@@ -166,6 +173,8 @@ def subscribe(world: World, log: Log) -> None:
         expect(world, f"sc-sub ws://127.0.0.1:{port}/{log.name} --after {cursor.offset} --until-end {client}", rows)
         if named and not world.faults:
             world.shell.wait_until(child, lambda: consumers(port) == [("job", 0)], "list the consumer without a lag")
+    if named:  # the check would rightly report the rows that retention later deletes before this consumer
+        retire_consumer(world, log, "job", is_known=not (world.full or world.read_only or world.faults))
 
 
 @operation(4, about="damage", beside="routine")
@@ -209,10 +218,7 @@ def fail_and_retire(world: World, log: Log) -> None:
     is_critical = any(p["kind"] == "consumer" and p["level"] == "critical" for p in report.get("problems", []))
     if "problems" in report and is_critical != has_failed:
         world.fault("silent" if has_failed else "check-alarm", f"after {job}, sc-log check says '{report['message']}'")
-    retire = f"sc-log retire {log.path} --consumer trial"
-    world.shell.note(retire)
-    if (result := world.shell.query(retire)).status and has_failed and not world.incident:
-        world.fault("no-cause", f"{retire} failed, and the model finds nothing wrong; {result}")
+    retire_consumer(world, log, "trial", is_known=has_failed)
     world.tally["failed consumers"] += has_failed
 
 
