@@ -33,6 +33,11 @@ teardown() { sc_teardown; }
 	"$SC_TESTS/rotation/run" 671851031 --only 'kubelet: stops'
 }
 
+@test "the known faults are as the list of the runner has them" {
+	"$SC_TESTS/rotation/run" 671851144 --only 'twin log: overtaken'
+	"$SC_TESTS/rotation/run" 671852343 --only 'same output, compress: overtaken'
+}
+
 # bats test_tags=release
 @test "the script continues the logs of release 5d8c6fcd" {
 	git -C "$SC_ROOT" show 5d8c6fcd:examples/follow-file >released || skip 'this clone lacks that release'
