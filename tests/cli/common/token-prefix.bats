@@ -321,7 +321,6 @@ node() { # NAME OPTION...
 	ready "$1" sc-streams --store "file://$PWD/bucket" -l "$address" --advertise "http://$address/" --lease-ttl 1h "${@:2}" "$1"
 }
 
-# bats test_tags=release
 @test "sc-streams: every route through a node that forwards" {
 	local trim='/__ds/trim?offset=0000000000000000_0000000000000000'
 
@@ -354,7 +353,6 @@ node() { # NAME OPTION...
 	live_reads_after_reload
 }
 
-# bats test_tags=release
 @test "sc-streams: a fork across shards needs permission to read its source" {
 	local s=/v1/stream from=Stream-Forked-From:/v1/stream
 

@@ -113,7 +113,6 @@ expire_rows_and_put_back_store() {
 	sc-catchup B/t --payload | cmp - <(seq 5)
 }
 
-# bats test_tags=release
 @test "a replica that has recorded its archive cannot trim new rows at expired offsets" {
 	create_replicated
 	seq 2 | sc-log append -q t --store "$store"

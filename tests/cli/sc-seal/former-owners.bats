@@ -66,7 +66,6 @@ take_over_until_sync() { # N DIRECTORY: it is killed before its Nth sync there
 	has_rows A/t 10
 }
 
-# bats test_tags=release
 @test "a takeover keeps shipped rows in the archive if its own blocks cannot follow the last segment" {
 	sc-log create t
 	sc-log backup t b/t

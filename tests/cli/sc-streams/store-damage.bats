@@ -95,7 +95,6 @@ listening_or_gone() { ! running server || has server.err 'listening on'; }
 	[[ $(request) == '[1,2,5]' ]]
 }
 
-# bats test_tags=release
 @test "a missing or emptied commit stops the followers and writers of a log" {
 	sc-log create --store "$store" a/t
 	node a
