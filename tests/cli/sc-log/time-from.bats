@@ -177,6 +177,8 @@ is_empty() { [[ $(sc-log info --json "$1" | jq .rows) == 0 ]]; }
 	run -0 import '."$text"[0:23] | select(test("^20")) + " local"' --wrap t <old
 	[[ -z $output ]]
 	prints old sc-log read t --raw
+	run -65 import .t t <<<'{"t":"2090-01-01T00:00:00Z"}'
+	[[ $output == *'in the future'* && $output != *select* ]]
 }
 
 @test "with a schema, the program gets the message as it arrived, and a bad time is not blamed on the schema" {

@@ -77,6 +77,7 @@ TEST(text_is_wrapped)
 	expect(true, "{\"a\":01}", "w", "malformed");
 	expect(true, "a,b\n1,2", "wt", "CSV");
 	expect(true, "2027-01-04 09:30:00,605 INFO started", "t", "");
+	expect(true, "2027-01-04 09:30:00,605: started", "t", "");
 	expect(true, "2027-01-04 09:30:00,605,7", "w", "CSV");
 	expect(true, "hello, world\n{\n}", "twt", "jq -c");
 }
