@@ -19,12 +19,18 @@ class Verdict(enum.IntEnum):
     LOST = 7  # in any other case
 
 
+def first_new(numbers, start, end):
+    """The first number from index START on that was not stored before it, or END. An outage covers the gap up to that line."""
+    stored = set(numbers[:start])
+    return next((number for number in numbers[start:] if number not in stored), end)
+
+
 def judge_numbered(rows, outages, world, has_local_times):
     """OUTAGES has the indexes of the rows that follow one. It may come after the gap, because a late write is noticed later."""
     rows = [json.loads(row) for row in rows]
     numbers = [int(row["$text"].split()[0]) for row in rows]
     missing = set(range(len(world.written))) - set(numbers) - world.dropped
-    reported_up_to = max(([*numbers, len(world.written)][i] for i in outages), default=0)
+    reported_up_to = max((first_new(numbers, i, len(world.written)) for i in outages), default=0)
     if unreported := {number for number in missing if number >= reported_up_to}:
         late_and_deleted = {number for name in world.names[: -world.keep] for number in world.late.get(name, ())}
         is_listed = (has_local_times and outages) or unreported <= late_and_deleted
