@@ -15,6 +15,7 @@ setup_file() {
 	head -n 3 rows.ndjson | tee {sample,feed}.ndjson >orders.ndjson
 	echo '["jobs","new",1]' >jobs.ndjson
 	printf 'side,fee\nbuy,1\n' | tee fees.csv | gzip >old.csv.gz
+	printf 'time,side\n2024-01-01 09:00:00,buy\n2024-01-01 09:00:01,sell\n' >old.csv
 	for script in work.sh handle serve.sh maintenance; do
 		ln -s /bin/cat "$script"
 	done

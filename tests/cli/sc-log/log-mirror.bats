@@ -35,7 +35,7 @@ teardown() { sc_teardown; }
 	sc-log append --mirror t <<<$'[1,"1600000000",1]\n[2,1600000000.5,2]'
 	[[ $(sc-log read t --times) == $'[1,1600000000000000,1]\n[2,1600000000500000,2]' ]]
 	run -79 sc-log append --mirror t <<<'[1,1600000001.0,3]'
-	[[ $output == *'[null,time,msg]' ]]
+	[[ $output == *'[null,time,msg]; '*'"Copy part of a log"'* ]]
 	[[ $(sc-log append --mirror t <<<'[null,1600000001.0,3]') == '[3,3]' ]]
 }
 
