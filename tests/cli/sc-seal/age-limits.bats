@@ -27,7 +27,8 @@ within() { (($1 >= $2 && $1 <= $2 + $2 / 8 + $3)); }
 @test "--keep-local holds although segments are merged" {
 	simulate 150 $((2 * HOUR)) --keep-local 7d
 	within "$local_s" $((7 * DAY)) $((2 * HOUR))
-	((segments < 50))
+	# Of a day's 13 segments, the first eight become one. The hour of the start decides how many the last day has.
+	((segments <= 7 * 6 + 13))
 }
 
 # bats test_tags=release
