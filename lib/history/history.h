@@ -5,7 +5,7 @@
  * Units     offsets count rows from 1; times in us since 1970 UTC.
  * Errors    what log/reader.h and archive/archive.h say; SC_E_REFUSED with why "gap", first and last:
  *           rows that neither of the two holds; SC_E_CONFIG: the archive is another log's.
- * Safety    a handle stays in its thread, and waits for the archive.
+ * Safety    one thread at a time uses a handle, and waits for the archive.
  * Source    man/sc-catchup.1.
  *
  * A row is taken from the log where the log holds it, and from the archive where it does not or

@@ -31,7 +31,9 @@ int sc_intake_meet_log(struct sc_intake *in, struct sc_span message, int64_t tim
 	is_old = sc_dating_is_old(time_us, state.last_us);
 	if (is_old && im->has_missed)
 		return sc_intake_check_order(time_us, state.last_us, in->err);
-	rc = in->o->in_order ? 1 : sc_intake_has_row(in, message, time_us);
+	rc = sc_intake_open_history(in);
+	if (rc == 0)
+		rc = in->o->in_order ? 1 : sc_intake_has_row(in, message, time_us);
 	if (rc < 0)
 		return rc;
 	im->may_repeat = rc == 1;
@@ -143,6 +145,7 @@ int sc_intake_release_import(struct sc_intake *in, bool is_last, bool is_full)
 			   .has_cursor = in->is_paced },
 		.first_line = im->first_line,
 		.next_hash = im->next_hash,
+		.log_us = im->log_us,
 		.may_repeat = im->may_repeat,
 		.cannot_wait = !in->is_paced && (is_last || is_full),
 	};
