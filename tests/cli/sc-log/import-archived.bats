@@ -94,3 +94,38 @@ archive() {
 	rows 1 300 | tail -n +101 | import t
 	holds t <(rows 101 300)
 }
+
+@test "archived rows are recognized across the offset gap of a restore" {
+	rows 1 200 | import t
+	archive t
+	rm -r t
+	sc-log restore -q archive/t t
+	archive t
+	rows 1 300 | import --batch-rows 100 t
+	archive t
+	rows 200 400 | import t
+	holds t <(rows 1 400)
+}
+
+@test "a cursor that has fallen back to archived rows continues" {
+	rows 1 200 | sc-log append -q --create raw
+	sc-log read raw --cursor c | import t
+	cp c before
+	rows 201 400 | sc-log append -q raw
+	sc-log read raw --cursor c | import t
+	archive t
+	cp before c
+	rows 401 500 | sc-log append -q raw
+	sc-log read raw --cursor c | import t
+	holds t <(rows 1 500)
+}
+
+@test "an input that begins at the time of the last archived row is stored once the archive can be read" {
+	words a@1 b@2 | import t
+	archive t
+	mv archive away
+	run -66 import t < <(words c@2 d@3)
+	mv away archive
+	words c@2 d@3 | import t
+	[[ $(stored t) == 'a@1 b@2 c@2 d@3' ]]
+}
