@@ -33,6 +33,10 @@ teardown() { sc_teardown; }
 	"$SC_TESTS/rotation/run" 671851031 --only 'kubelet: stops'
 }
 
+@test "an outage also reports a gap that follows a repeated line" {
+	"$SC_TESTS/rotation/run" 924249008 --only 'twin log, compress: overtaken'
+}
+
 @test "the known faults are as the list of the runner has them" {
 	"$SC_TESTS/rotation/run" 671851144 --only 'twin log: overtaken'
 	"$SC_TESTS/rotation/run" 671852343 --only 'same output, compress: overtaken'
