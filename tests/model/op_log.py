@@ -33,6 +33,8 @@ def import_rows(world: World, log: Log, append: Command) -> Result:
         return result.status == 65 and "sort the input" in result.error.get("next", "")
 
     result = world.shell.run(dated(world.shell.now))
+    if "may repeat archived rows" in result.error.get("next", ""):  # the clock is behind those rows
+        return world.shell.run(append)
     if is_too_old(result):
         result = world.shell.run(append)
         last = world.shell.query(f"sc-log tail {log.path} --archive none --lines 1 --times").lines

@@ -8,16 +8,25 @@
 #include "history/history.h"
 #include "log/intake/intake_internal.h"
 
-int sc_intake_open_history(struct sc_intake *in)
+int sc_intake_open_history(struct sc_intake *in, struct sc_err *err)
 {
 	static const struct sc_store_settings settings = { .patience = SC_PATIENCE_UNDER_WAY };
 	struct sc_log_state log;
-	const int rc = sc_log_state(*in->log, &log, in->err);
+	const int rc = sc_log_state(*in->log, &log, err);
 
 	if (rc < 0 || !log.rows_before || in->import.history)
 		return rc;
 	return sc_history_open(sc_log_path(*in->log), SC_HISTORY_NOTED, &settings,
-			       &in->import.history, in->err);
+			       &in->import.history, err);
+}
+
+bool sc_intake_can_open_archive(const struct sc_intake *in)
+{
+	struct sc_archive *archive;
+	struct sc_err ignored;
+
+	return !in->import.history ||
+	       sc_history_archive(in->import.history, &archive, &ignored) == 0;
 }
 
 bool sc_intake_needs_archive(const struct sc_intake *in, int rc)
@@ -27,10 +36,18 @@ bool sc_intake_needs_archive(const struct sc_intake *in, int rc)
 
 int sc_intake_explain_archive(const struct sc_intake *in, int rc, struct sc_err *err)
 {
-	if (sc_intake_needs_archive(in, rc))
-		sc_err_next(err, "the input may repeat archived rows, so run it again when the "
-				 "archive can be read, or import it into a new log");
-	return rc;
+	bool has_remedy;
+
+	/* Append has none of the options that a reader's advice names. */
+	if (rc == SC_E_DATA && sc_err_has_cause(err, SC_CAUSE_GAP))
+		return sc_err_next(err, "put back the missing files, or import only the new lines");
+	if (!sc_intake_needs_archive(in, rc))
+		return rc;
+	has_remedy = err->next[0] && (rc == SC_E_NOAUTH || sc_err_has_cause(err, SC_CAUSE_OFFLINE));
+	return sc_err_next(err,
+			   "%s%sthe input may repeat archived rows, so run it again when the "
+			   "archive can be read, or import it into a new log",
+			   has_remedy ? err->next : "", has_remedy ? "; " : "");
 }
 
 /* As for a follower, which needs no archive to explain an empty range. */

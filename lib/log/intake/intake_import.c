@@ -31,7 +31,7 @@ int sc_intake_meet_log(struct sc_intake *in, struct sc_span message, int64_t tim
 	is_old = sc_dating_is_old(time_us, state.last_us);
 	if (is_old && im->has_missed)
 		return sc_intake_check_order(time_us, state.last_us, in->err);
-	rc = sc_intake_open_history(in);
+	rc = sc_intake_open_history(in, in->err);
 	if (rc == 0)
 		rc = in->o->in_order ? 1 : sc_intake_has_row(in, message, time_us);
 	if (rc < 0)

@@ -129,3 +129,83 @@ archive() {
 	words c@2 d@3 | import t
 	[[ $(stored t) == 'a@1 b@2 c@2 d@3' ]]
 }
+
+@test "with --in-order, an input that can repeat only local rows needs no archive" {
+	rows 1 200 | import t
+	archive t
+	rows 1001 1100 | import t
+	mv archive away
+	rows 1050 1400 | import --in-order t
+	{ words old@5 older@1 && rows 90001 90400; } >day
+	import --in-order t <day
+	import --in-order t <day
+	mv away archive
+	holds t <(rows 1 200 && rows 1001 1400 && cat day)
+}
+
+@test "with --in-order, the last rows before a restore are skipped" {
+	rows 1 30 | import t
+	archive t
+	rm -r t
+	sc-log restore -q archive/t t
+	archive t
+	rows 1 40 | import --in-order t
+	holds t <(rows 1 40)
+}
+
+@test "rows are skipped although they are the first to leave the log, and do so during the import" {
+	rows 1 30 | import t
+	{
+		rows 1 10
+		echo '{bad'
+		wait_for test -s bad
+		archive t >&2
+		rows 11 40
+	} | import --skip-bad bad t || [[ $? == 1 ]]
+	holds t <(rows 1 40)
+}
+
+@test "a damaged archive.json stops an input that may repeat archived rows" {
+	rows 1 200 | import t
+	archive t
+	mv t/archive.json intact
+	echo '{' >t/archive.json
+	run -65 import t < <(rows 170 300)
+	[[ $output == *archive.json*'replace the file with an intact copy'* ]]
+	mv intact t/archive.json
+	rows 170 300 | import t
+	holds t <(rows 1 300)
+}
+
+@test "the advice for a missing segment works for an import" {
+	for first in 1 101 201; do
+		rows "$first" $((first + 99)) | import t
+		archive t
+	done
+	rm archive/t/sealed/*101-*
+	run -65 import t < <(rows 1 400)
+	[[ $output == *'import only the new lines' ]]
+	rows 301 400 | import t
+	prints <(rows 201 400) sc-log read t --from 201 --payload
+}
+
+@test "a file is skipped although the only local rows end with its first one" {
+	words tick@1 a@100 b@101 c@90000 tick@1 >day
+	head -n 3 day | import --in-order t
+	archive t
+	import --in-order t <day
+	import --in-order t <day
+	holds t day
+}
+
+@test "--skip-bad reads the archive no more often for many old lines than for one" {
+	rows 1 2 1000 | import t
+	archive t
+	for last in 2 200; do
+		run -1 env ASAN_OPTIONS=detect_leaks=0 strace -f -o "calls-$last" -e trace=openat \
+			sc-log append -q --time-from .t --skip-bad "bad-$last" t < <(rows 2 2 "$last")
+		same "bad-$last" <(rows 2 2 "$last")
+	done
+	(($(grep -c '\.zst' calls-200) == $(grep -c '\.zst' calls-2)))
+	has calls-2 .zst
+}
