@@ -30,7 +30,16 @@ class Job:
         self.files = feed.divide(self.rng, self.rows)
         self.log, self.input = f"{directory}/log", Path(directory, "input")
         self.counts, self.stored, self.history = counts, 0, []
+        self.eviction_rng, self.archive = random.Random(f"eviction {seed}"), Path(directory, "archive")
+        self.archive.mkdir()
         subprocess.run(["sc-log", "create", self.log], check=True)
+
+    def evict(self):
+        """Sometimes leave the rows only in the archive, which must change no result. They are all over a day old."""
+        if self.eviction_rng.random() < 0.15:
+            subprocess.run(["sc-seal", "-q", "--force", "--archive", self.archive, "--keep-local", "1d", self.log], check=True)
+            self.counts["evictions"] += 1
+            self.history.append("evicted")
 
     def command(self):
         batch = self.rng.choice([[], [], ["--batch-rows", str(max(len(self.rows) // self.rng.choice([3, 12]), 1))]])
@@ -53,6 +62,7 @@ class Job:
 
     def run(self, sent):
         """Returns the message of a refusal, or ""."""
+        self.evict()
         command, is_file = self.command(), self.rng.random() < 0.5
         self.input.write_bytes(self.text(sent))
         with self.input.open() as file:
@@ -68,6 +78,7 @@ class Job:
 
     def kill(self, sent):
         """Kill a run once it has read SENT from a pipe that stays open, or has stored its first rows from a file."""
+        self.evict()
         command, is_file = self.command(), self.rng.random() < 0.5
         self.input.write_bytes(self.text(sent))
         with self.input.open() as file, tempfile.TemporaryFile() as sink:

@@ -7,7 +7,7 @@ teardown() { sc_teardown; }
 
 imports() { # FIRST-LAST
 	run -0 "$SC_TESTS/imports/run" "$1"
-	[[ $output == *' good seeds, '*' kills, '*' refusals, '* ]]
+	[[ $output == *' evictions, '*' good seeds, '*' kills, '*' refusals, '* ]]
 }
 
 @test "each row of a generated feed is stored once, or refused with advice that works" { imports 1-10; }
