@@ -61,7 +61,8 @@ outlive() {
 	for log in short long; do
 		for command in 'if grep -q error; then echo ALERT; fi' 'head -n 2 >/dev/null; echo ALERT'; do
 			rm -f c
-			prints <(echo ALERT) sc-log read "$log" -c c --exec-rows 5000 --exec "$command"
+			sc-log read "$log" -c c --exec-rows 5000 --exec "$command" >out
+			prints <(echo ALERT) uniq out # a slow read starts a batch before it has all rows
 			prints /dev/null sc-log read "$log" -c c --exec-rows 5000 --exec "$command"
 		done
 	done
