@@ -93,6 +93,45 @@ count_as_advised() { # FILES
 	[[ $output == *"see 'sc-sub -h'" && $(sc-sub -h) == *--exec-rows* ]]
 }
 
+@test "--text is sent to --wrap for input, and to --raw for output" {
+	local writer reader
+
+	sc-log create a
+	serve server a --publish
+	for writer in 'sc-log append -q a' "sc-pub -q $url/a"; do
+		# shellcheck disable=SC2086 # a command with its options
+		run -64 $writer --text
+		[[ $output == *'use --wrap' ]]
+		$writer --wrap <<<'a line'
+	done
+	for reader in 'sc-log read a' 'sc-log tail a' 'sc-catchup a' "sc-sub $url/a --from 1 --until-end"; do
+		# shellcheck disable=SC2086 # a command with its options
+		run -64 $reader --text
+		[[ $output == *'use --raw' ]]
+		[[ $($reader --raw) == $'a line\na line' ]]
+	done
+}
+
+@test "--csv is sent to sc-sql for input, and to @csv for output" {
+	local writer reader
+
+	needs_duckdb
+	printf '%s\n' a,b '1,"x, y"' >in.csv
+	sc-log create a
+	serve server a --publish
+	for writer in 'sc-log append -q a' "sc-pub -q $url/a"; do
+		# shellcheck disable=SC2086 # a command with its options
+		run -64 $writer --csv
+		[[ $output =~ \`(.*)\` ]]
+		eval "${BASH_REMATCH[1]/FILE/in.csv} | $writer"
+	done
+	for reader in 'sc-log read a' 'sc-log tail a' 'sc-catchup a' "sc-sub $url/a --from 1 --until-end"; do
+		# shellcheck disable=SC2086 # a command with its options
+		run -64 $reader --csv
+		[[ $(eval "$reader ${output#*as in }") == $'1,"x, y"\n1,"x, y"' ]]
+	done
+}
+
 @test "restore accepts an archive before the log, as cp would" {
 	sc-log read m >want
 	archive_all
