@@ -14,7 +14,7 @@ teardown() { sc_teardown; }
 messages() { printf '%s\n' "$@" | awk -v now="$now" '{ printf "{\"t\":%d}\n", now - $1 * 86400 }'; }
 
 # Appends standard input to a new log, and prints the number of commits.
-commits() { sc-log append --create -v "$@" 2>&1 >/dev/null | sed -n 's/.* rows in \([0-9]*\) commits.*/\1/p'; }
+commits() { sc-log append --create -v "$@" 2>&1 >/dev/null | sed -n 's/.* rows\? in \([0-9]*\) commit.*/\1/p'; }
 
 @test "an import and each kind of copy end a commit where a period ends, and keep every row and time" {
 	messages 900 900 300 300 20 20 0 >old
