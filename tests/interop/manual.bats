@@ -16,6 +16,7 @@ setup_file() {
 	echo '["jobs","new",1]' >jobs.ndjson
 	printf 'side,fee\nbuy,1\n' | tee fees.csv | gzip >old.csv.gz
 	printf 'time,side\n2024-01-01 09:00:00,buy\n2024-01-01 09:00:01,sell\n' >old.csv
+	echo '::1 - - [01/Jan/2024:09:00:00 +0000] "GET / HTTP/1.1" 200 9' >access.log
 	for script in work.sh handle serve.sh maintenance; do
 		ln -s /bin/cat "$script"
 	done
