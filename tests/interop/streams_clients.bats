@@ -309,7 +309,7 @@ stream_seq() {
 	# bytewise 100 is below 13, and it is not here
 	pub -q --stream-seq end "$url/q" <<<'[100,4]'
 	run -0 --separate-stderr pub -v --stream-seq skip "$url/q" <<<$'[9,90]\n[13,0]\n[100,4]\n[18446744073709551615,5]'
-	[[ ${#lines[@]} -eq 1 && $output == *',5]' && $stderr == *'1 rows of 4 lines stored, 3 skipped as duplicates'* ]]
+	[[ ${#lines[@]} -eq 1 && $output == *',5]' && $stderr == *'1 row of 4 lines stored, 3 skipped as duplicates'* ]]
 	run -0 messages q
 	[[ $output == $'50\n90\n3\n4\n5' ]]
 }
