@@ -8,9 +8,11 @@ import json
 import os
 import re
 import signal
+import sqlite3
 import subprocess
 import sys
 from collections.abc import Callable
+from contextlib import closing
 from pathlib import Path
 
 from scenario import EVERY_BYTE, FEW, MANY, Relay, Scenario, Source, assert_shut_out, run, until, verify, verify_expiries
@@ -60,6 +62,20 @@ def ntfy_expiries() -> None:
     source = Ntfy()
     source.is_durable = False
     verify_expiries(source, source.restart)
+
+
+def ntfy_cache_error() -> None:
+    """The server has already sent status 200 when it finds that it cannot read its cache."""
+    source = Ntfy()
+    with Scenario(source).running() as scenario, closing(sqlite3.connect("cache.db", autocommit=True)) as cache:
+        with source.disconnected():
+            scenario.publish(FEW, is_required=True)
+            cache.execute("ALTER TABLE messages RENAME TO hidden")
+            before = len(source.relay.clients)
+        until(lambda: len(source.relay.clients) > before + 1, "the end of a connection without a replay")
+        cache.execute("ALTER TABLE hidden RENAME TO messages")
+        scenario.recover(expects_replay=True)
+        scenario.check()
 
 
 def nats() -> None:
