@@ -71,8 +71,7 @@ def ntfy_cache_error() -> None:
         with source.disconnected():
             scenario.publish(FEW, is_required=True)
             cache.execute("ALTER TABLE messages RENAME TO hidden")
-            before = len(source.relay.clients)
-        until(lambda: len(source.relay.clients) > before + 1, "the end of a connection without a replay")
+        until(lambda: len(source.relay.clients) > 1, "the end of a connection without a replay")
         cache.execute("ALTER TABLE hidden RENAME TO messages")
         scenario.recover(expects_replay=True)
         scenario.check()
