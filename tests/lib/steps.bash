@@ -39,7 +39,8 @@ step() {
 
 	echo "== $label: ${*:2}"
 	: >"$SC_FAILED_LIST"
-	{ time "${@:2}" 2>&3 3>&- || status=$?; } 3>&2 2>"$times"
+	# In a subshell, because `time` also counts the background steps that its shell reaps meanwhile.
+	(time "${@:2}" 2>&3 3>&-) 3>&2 2>"$times" || status=$?
 	read -r wall user system < <(tail -n 1 "$times")
 	if [[ $status -ne 0 ]]; then
 		steps_record_failure "$label: status $status" "$SC_FAILED_LIST"

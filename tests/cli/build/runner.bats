@@ -210,6 +210,12 @@ unsanitized release, asan:never'
 	run -0 bash -euc 'source "$0"; step only true' "$SC_TESTS/lib/steps.bash"
 }
 
+@test "a step's CPU time excludes that of a background job which ends meanwhile" {
+	printf '%s\n' 'import os' 'while os.times().user < 1.1: sum(range(100000))' >busy.py
+	run -0 bash -euc 'source "$0"; python3 busy.py & step waiting tail --pid=$! -s 0.1 -f /dev/null' "$SC_TESTS/lib/steps.bash"
+	[[ $output == *' s, 0 s of CPU'* ]]
+}
+
 @test "steps that fail at the same time each keep their list of tests" {
 	run -1 bash -euc 'source "$0"
 		for n in {1..60}; do step "step$n" sh -c "echo cli/$n >>\$SC_FAILED_LIST; exit 3" & done
