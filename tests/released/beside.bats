@@ -58,3 +58,13 @@ survives_upkeep() {
 	start writer "$last/sc-capture" --source-cmd "exec cat writer.in" --log t
 	survives_upkeep writer
 }
+
+@test "the last release reads the rows that today's record places in the archive" {
+	seq 5 | sc-log append -q --create t
+	sc-seal t --force --archive archive
+	seq 6 7 | sc-log append -q t
+	sc-seal t --force --keep-rows 2
+	has t/archive.json home_born_us
+	same <(seq 7) <("$last/sc-log" read t --payload)
+	"$last/sc-log" check t
+}

@@ -13,6 +13,7 @@
 #include <sys/param.h>
 #include <unistd.h>
 
+#include "archive/home.h"
 #include "archive/owner/owner_internal.h"
 #include "log/report/losses.h"
 
@@ -128,6 +129,7 @@ int sc_archive_take_over(struct sc_archiver *archiver, struct sc_err *err)
 	memcpy(r->owner, now.owner, sizeof(r->owner));
 	r->epoch = now.epoch;
 	r->pending = true;
+	sc_home_adopt(r, archive->log);
 	if (!archive->epoch.epoch && !sc_archive_restores(archive))
 		now.start = due_start(archive);
 	rc = sc_holdings_write(archive, err);

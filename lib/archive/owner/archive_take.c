@@ -497,11 +497,11 @@ int sc_archive_seize(struct sc_log *log, const char *url, const struct sc_store_
 		     struct sc_err *err)
 {
 	struct sc_archiver *archiver = NULL;
-	int rc = sc_archive_open_only(log, url, sc_log_name(log), settings,
-				      SC_ARCHIVE_NO_RECORD | SC_ARCHIVE_ALL_PAGES |
-					      s->dry * SC_ARCHIVE_DRY |
-					      s->accept_loss * SC_ARCHIVE_ACCEPT_LOSS,
-				      &archiver, err);
+	int rc = sc_archive_open_only(
+		log, url, sc_log_name(log), settings,
+		SC_ARCHIVE_NO_RECORD | SC_ARCHIVE_ALL_PAGES | s->dry * SC_ARCHIVE_DRY |
+			s->expires * SC_ARCHIVE_EXPIRES | s->accept_loss * SC_ARCHIVE_ACCEPT_LOSS,
+		&archiver, err);
 
 	if (rc == 0)
 		rc = seize(archiver, s, err);

@@ -74,9 +74,11 @@ outdate() { # COMMAND that copies t to old/t
 
 @test "a copy with older limits expires nothing, until they are confirmed" {
 	outdate cp -a t old/t
-	run -78 --separate-stderr in_days 40 sc-seal old/t --json
+	run -77 in_days 40 sc-seal old/t
+	mv t former
+	run -78 --separate-stderr in_days 40 sc-seal old/t --archive A --json
 	reported '.why == "outdated_limits"'
-	has_rows t 3000
+	has_rows former 3000
 	jq -e '.retention.archive == {}' A/t/log.json
 	[[ $(sc-log info old/t) == *"other retention limits"* ]]
 	follow 'sc-log migrate' 's/LIMIT/forever/; s/LIMIT/30d/'

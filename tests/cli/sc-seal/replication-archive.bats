@@ -649,3 +649,21 @@ make_hole() { # b leads, and has archived all but rows 51 to 100, which it dropp
 	update a
 	[[ $(field a '.archive.only | length') == 0 ]]
 }
+
+@test "a copy of the replica that owns the archive only reads it, and the store's record has no home" {
+	mkdir nas
+	rows 1 3 | lead a --create
+	sc-seal a/t --archive nas --force
+	rows 4 5 | lead a
+	cp -a a copy
+	run -77 sc-seal copy/t
+	[[ $(sc-catchup nas/t | wc -l) -eq 3 ]]
+	update b
+	has b/t/archive-shared.json '"epoch":1'
+	run -1 grep -r home_born bucket b/t/archive-shared.json
+	rows 6 6 | lead b
+	sc-seal b/t --archive nas --take-over
+	rows 7 7 | lead b
+	sc-seal b/t --force --keep-archive 90d
+	[[ $(sc-catchup nas/t | wc -l) -eq 7 ]]
+}
