@@ -29,6 +29,22 @@ int sc_blocks_start(struct sc_log *log, uint64_t *ret_offset, struct sc_err *err
 	return find_journal(log, 0, ret_offset, err);
 }
 
+bool sc_blocks_follow_rowless_journal(struct sc_log *log, uint64_t from)
+{
+	struct sc_names names = {};
+	struct sc_log_point row;
+	bool found = false;
+
+	if (sc_journal_list(log, &names, nullptr, nullptr) < 0)
+		return false;
+	for (size_t i = 1; !found && i < names.count; i++)
+		found = names.items[i - 1] >= from &&
+			sc_log_locate(log, names.items[i - 1], &row, nullptr) == 1 &&
+			row.offset >= names.items[i];
+	sc_journal_list_done(&names);
+	return found;
+}
+
 /* The piece of JOURNAL, which is looked through from POS to END, with the rows at and above START.
  * 1; 0: it has none. */
 static int cut_piece(struct sc_log *log, uint64_t journal, uint64_t pos, uint64_t end,

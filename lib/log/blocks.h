@@ -23,6 +23,11 @@ bool sc_journal_name_parse(const char *text, uint64_t *ret_name);
 /* The lowest offset that the journals can hold, even if it is below the floor. */
 int sc_blocks_start(struct sc_log *log, uint64_t *ret_offset, struct sc_err *err);
 /*
+ * Whether rows follow a journal that begins at or above FROM and has none, as after an offset gap. That
+ * journal gives no piece, so the hashes of the later pieces do not continue those of the earlier objects.
+ */
+bool sc_blocks_follow_rowless_journal(struct sc_log *log, uint64_t from);
+/*
  * Replaces *PIECE, which is zeroed or an earlier result, with up to about 8 MiB from offset START on.
  * 1; 0: no journal has such rows.
  */

@@ -79,3 +79,16 @@ has_rows() { [[ $(count "$1") == "$2" ]]; }
 	done
 	has_rows s3://bucket/t 33
 }
+
+@test "rows after a restored backup's offset gap can be read from the archive, and restored from it" {
+	mkdir nas
+	seq 5 | sc-log append -q --create old/t
+	sc-seal old/t --force --archive nas
+	sc-log backup old/t backup/t
+	sc-log restore new/t --backup backup/t
+	seq 6 7 | sc-log append -q new/t
+	sc-seal new/t
+	same <(seq 7) <(sc-catchup nas/t --payload)
+	sc-log restore newer/t --archive nas
+	same <(seq 7) <(sc-log read newer/t --payload)
+}
