@@ -6,7 +6,9 @@
  * integer, selects the real value. Kernel timers still run in real time, so a program notices a
  * change when its next timer would have been due.
  */
+#include <dlfcn.h>
 #include <fcntl.h>
+#include <pthread.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <stdlib.h>
@@ -49,6 +51,21 @@ int clock_gettime(clockid_t clock_id, struct timespec *tp)
 	tp->tv_sec = us / 1000000;
 	tp->tv_nsec = us % 1000000 * 1000;
 	return 0;
+}
+
+/* The caller has computed ABSTIME from the test's clock, but the kernel compares it with the real one. */
+int pthread_cond_clockwait(pthread_cond_t *restrict cond, pthread_mutex_t *restrict mutex,
+			   clockid_t clock_id, const struct timespec *restrict abstime)
+{
+	typeof(pthread_cond_clockwait) *wait = dlsym(RTLD_NEXT, "pthread_cond_clockwait");
+	struct timespec shown = {}, real = {};
+	int64_t ns;
+
+	clock_gettime(clock_id, &shown);
+	syscall(SYS_clock_gettime, clock_id, &real);
+	ns = ((real.tv_sec + abstime->tv_sec - shown.tv_sec) * INT64_C(1000000000)) + real.tv_nsec +
+	     abstime->tv_nsec - shown.tv_nsec;
+	return wait(cond, mutex, clock_id, &(struct timespec){ ns / 1000000000, ns % 1000000000 });
 }
 
 /* Node.js reads the time this way. */

@@ -4,6 +4,7 @@
 
 load ../../lib/common
 load ../../interop/s3mock
+load ../../interop/clock
 load seal
 setup() { seal_setup; }
 teardown() { sc_teardown; }
@@ -125,7 +126,7 @@ note() { echo "# $1: $(((${EPOCHREALTIME/./} - begun) / 1000)) ms" >&3; }
 	wait_for gauge failed c 0
 	sc-seal data/c
 	wait_for gauge stalled a 1
-	run -75 sc-seal data/a
+	gives_up sc-seal data/a
 	sealed a 4
 	wait_for has run.err "/ar/b-old/b' has not responded"
 	[[ ! -s run.out ]]
