@@ -36,10 +36,11 @@ teardown() { sc_teardown; }
 	is_sanitized || ((peak_kib < 150000))
 }
 
+# If they gave up their readers one at a time, the other subscriber would exceed its time limit.
 @test "subscribers that have stopped reading keep no other one waiting, and then miss no row" {
 	ready server sc-serve --listen unix:socket --ping none t
 	hold stopped
-	start stopped "${crowd[@]}" --stopped socket t 33 all
+	start stopped "${crowd[@]}" --stopped socket t 200 all
 	wait_for has stopped.out stopped
 	prints all timeout "$SC_WAIT_S" sc-sub -q ws+unix:socket:/t --from earliest --until-end
 	close_input stopped
