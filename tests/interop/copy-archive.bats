@@ -1,5 +1,6 @@
 # examples/copy-archive copies only an archive, and deletes only that archive's obsolete files.
 # setup: rclone
+# shellcheck disable=SC2154 # common.bash sets pid and ended
 
 load ../lib/common
 
@@ -27,5 +28,34 @@ teardown() { sc_teardown; }
 	sc-seal data/t --force
 	"$SC_ROOT/examples/copy-archive" backup/t remote
 	[[ ! $(find remote/journal -type f) && -e remote/notes.json && -e remote/other/journal/1 ]]
+	prints <(sc-log read data/t) sc-catchup remote
+}
+
+has_links() { [[ $(find backup -type f -links +1) ]]; }
+
+start_slow_copy() {
+	head -c 100000 /dev/urandom | base64 | sc-log append -q --wrap data/t
+	sc-seal data/t --force
+	start copy setsid env RCLONE_BWLIMIT=1k "$SC_ROOT/examples/copy-archive" backup/t remote
+	wait_for test -d remote
+	has_links
+}
+
+@test "a stopped copy removes its snapshot" {
+	start_slow_copy
+	kill -TERM -- "-$pid"
+	await copy
+	[[ $ended -eq 143 ]]
+	run ! has_links
+}
+
+@test "sc-seal works beside a copy, and the run after a killed copy removes its snapshot" {
+	start_slow_copy
+	echo 2 | sc-log append -q data/t
+	sc-seal data/t
+	kill_group "$pid"
+	has_links
+	"$SC_ROOT/examples/copy-archive" backup/t remote
+	run ! has_links
 	prints <(sc-log read data/t) sc-catchup remote
 }
