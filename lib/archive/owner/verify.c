@@ -150,8 +150,7 @@ bool sc_archive_needs_seal(struct sc_archiver *archiver, bool ships)
 	if (state.sealed_next < archiver->holdings.crossed_next)
 		return true;
 	if (ships) /* that replaces a missing piece by itself */
-		return sc_blocks_follow_rowless_journal(archive->log,
-							MAX(state.sealed_next, state.floor));
+		return sc_archive_cannot_ship(archiver, &state);
 	shipped = MAX(sc_archive_status_shipped(archive), archiver->disowned_next);
 	return sc_archive_shipped_reach(archive, from) < MIN(shipped, state.next_offset);
 }

@@ -67,7 +67,7 @@ int sc_log_backup(struct sc_log *log, const char *path, struct sc_err *err);
  * Returns to BACKUP, a copy of the log's directory, and skips the offsets that the log may have
  * assigned since. The log takes over the archive at URL (NULL: the recorded one; "": none), and is
  * restored from that if it has later rows. If BACKUP is at PATH, it is used in place or else renamed
- * to PATH.old.
+ * to .NAME.old in its directory.
  */
 int sc_log_restore_backup(const char *path, const char *backup, const char *url,
 			  const struct sc_restore_options *options, struct sc_restore_report *ret_report,

@@ -228,3 +228,35 @@ lacks_open_file() { [[ -z $(find "/proc/$1/fd" -lname "$2") ]]; } # PID PATTERN
 	run -0 after_hours 27 sc-seal data/t --force --keep-rows 1 --drop-unarchived
 	[[ $(sc-log info --json data/t | jq .first) == 7 ]]
 }
+
+@test "a sealer with another provider's credentials, or expired ones, stays silent and fails no check" {
+	s3_mock
+	archived_log s3://bucket/p
+	add t 4 4
+	echo '* * . status 404:NoSuchBucket' >plan
+	peer proxy python3 "$SC_TESTS/interop/faultproxy.py" --to "${AWS_ENDPOINT_URL##*:}" --plan plan --log requests
+	AWS_ENDPOINT_URL=http://127.0.0.1:$port silently sc-seal data
+	sc-log check data
+	s3_rules '{"expired":["TEST"]}'
+	silently sc-seal data
+	sc-log check data
+	s3_rules '{}'
+
+	AWS_ENDPOINT_URL=http://127.0.0.1:$port run -66 sc-seal data --archive s3://bucket/p
+	sc-seal data
+	archived t 4 s3://bucket/p
+	rm -r s3/bucket/p
+	run -66 sc-seal data
+	run -2 sc-log check data
+}
+
+@test "the advice for a missing archive names a move first, and works from another directory" {
+	archived_log
+	sc-seal data --keep-local 1B
+	mv ar moved
+	mkdir ar
+	run -66 sc-seal data --archive ar
+	[[ $output == *'if it has moved, give sc-seal its new location with --archive'*"sc-seal $PWD/data/t "*--new-archive ]]
+	sc-seal data --archive moved
+	sc-log check data
+}

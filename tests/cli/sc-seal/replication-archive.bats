@@ -664,6 +664,6 @@ make_hole() { # b leads, and has archived all but rows 51 to 100, which it dropp
 	rows 6 6 | lead b
 	sc-seal b/t --archive nas --take-over
 	rows 7 7 | lead b
-	sc-seal b/t --force --keep-archive 90d
+	sc-seal b/t
 	[[ $(sc-catchup nas/t | wc -l) -eq 7 ]]
 }
