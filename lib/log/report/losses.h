@@ -37,6 +37,8 @@ bool sc_losses_next(const struct sc_losses *losses, uint64_t offset, struct sc_o
 		    enum sc_loss_state *ret_state);
 /* Changes only LOSSES. */
 int sc_losses_set(struct sc_losses *losses, struct sc_offsets rows, enum sc_loss_state state, struct sc_err *err);
+/* A time after which none of the lost ROWS was appended, by the entries in TEXT; or INT64_MAX. */
+int64_t sc_losses_until_us(struct sc_span text, struct sc_offsets rows);
 /* The state that ENTRY gives to *RET_ROWS, or SC_LOSS_STATES if it is no loss. */
 enum sc_loss_state sc_loss_of(const struct sc_outage *entry, struct sc_offsets *ret_rows);
 /* From normalized outages. */
