@@ -31,6 +31,9 @@ struct sc_health_consumer {
 /* If the log has deleted rows after the offset FINISHED, the time of the last of them. 0: none, or unknown. */
 int64_t sc_consumer_deleted_us(const struct sc_log *log, uint64_t finished);
 
+/* Whether the check reports such a lag. A name that ends in "hourly" or "daily" is allowed more. */
+bool sc_consumer_is_behind(const char *name, int64_t lag_ms);
+
 /* Omits retired names. */
 void sc_health_each_consumer(struct sc_log *log,
 			     void (*each)(void *arg, const struct sc_health_consumer *c),

@@ -176,3 +176,24 @@ start_minio() {
 	serve_data --token-file tokens
 	browse dashboard server
 }
+
+@test "the pages show archived rows, the check's verdict on a consumer, one notice for equal problems, and a name with a percent sign" {
+	for name in archived daily late; do
+		printf '[null,%d,1]\n' $((EPOCHSECONDS - 1810)){,} | append_whole -q --create --mirror "data/$name"
+	done
+	sc-log read data/daily --name report-daily --cursor daily.cursor --from 1 --count 1
+	sc-log read data/late --name report --cursor late.cursor --from 1 --count 1
+	create 'a%41' '"percent"'
+	create aA '"letter"'
+	for name in log{1..20} z{1..8}; do
+		create "$name"
+	done
+	mkdir kept backup
+	sc-seal data/archived --archive kept --force
+	sc-log trim data/archived --before 3
+	sc-seal data/z? --archive backup --force --keep-local 1B
+	rm -r backup/z?
+	run -66 sc-seal data/z? --archive backup
+	serve_data --no-auth
+	browse meanings server
+}

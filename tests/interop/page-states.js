@@ -176,7 +176,7 @@ async function checkPartialReplays(dashboard) {
 	});
 	await open(`${dashboard}?127.0.0.1:8766/archived`);
 	await hasRows(['local']);
-	await shows('#state', /^live$/);
+	await shows('#state', /^live; the server withholds older rows/);
 	await open(`${dashboard}?127.0.0.1:8765/archived`);
 	await shows('#rows tr:first-child', 'local');
 	await shows('#state', /^live$/);
@@ -204,6 +204,37 @@ const scenarios = {
 		await inspect('tail');
 		await checkMissingDetails();
 		await checkPartialReplays(`http://127.0.0.1:${pagePort}/dashboard.html`);
+	},
+
+	async meanings(pagePort) {
+		const dashboard = `http://127.0.0.1:${pagePort}/dashboard.html?ws://127.0.0.1:8765`;
+		await open(`${dashboard}/archived`);
+		await shows('#state', /^live; the server withholds older rows/);
+		await open(`${dashboard}/a%41`);
+		await hasRows(['percent']);
+		await shows('#name', /^a%41$/);
+
+		await open(`${HOME}#stream=archived`);
+		await shows('#age', /^30 min ago$/);
+		await shows('#tail-state', 'only in the archive');
+		await inspect('archived');
+
+		await open(`${HOME}#stream=daily`);
+		await shows('#consumers', 'report-daily');
+		await shows('#health.good', 'OK');
+		await each(async (page) => assert.equal(await page.locator('#consumers .warn').count(), 0));
+		await open(`${HOME}#stream=late`);
+		await shows('#consumers .warn', '30 min');
+
+		await open(HOME);
+		await shows('#total-lagging', /^1$/);
+		await shows('#total-failing', /^8$/);
+		await shows('#notice li', /^Critical z1 \(and 7 more like it\): /);
+		await each(async (page) => {
+			assert.equal(await page.locator('#notice li', { hasText: 'Critical' }).count(), 1);
+			assert.equal((await page.locator('#streams a').allTextContents()).slice(0, 8).join(' '), 'z1 z2 z3 z4 z5 z6 z7 z8');
+		});
+		await inspect('equal-problems');
 	},
 
 	async outsider() {

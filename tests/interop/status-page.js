@@ -140,7 +140,7 @@ const scenarios = {
 		await shows(page, '#problem', 'maintenance: ');
 		await shows(page, '#archive', '5 rows not archived');
 		await shows(page, '#streams tr:has(a.bad)', 'failing');
-		await shows(page, '#total-lagging', '1');
+		await shows(page, '#total-lagging', '0');
 		assert.deepEqual((await page.locator('#consumers td').allTextContents()).slice(0, 3), ['<b>job</b>', 'disconnected', '3']);
 		await shows(page, '#retire', `curl -X DELETE ${home}a/consumers/NAME`);
 		await page.addInitScript(() => { Date.now = () => new Date().getTime() - 7300000; });

@@ -362,6 +362,8 @@ void sc_consumers_stats(const struct sc_host *host, struct sc_jsonw *w)
 		sc_jsonw_u64(w, "finished_offset", c->finished);
 		sc_jsonw_u64(w, "lag_rows", c->lag_rows);
 		sc_jsonw_seconds(w, "lag_s", c->lag_us);
+		if (sc_consumer_is_behind(c->name, c->lag_us / 1000))
+			sc_jsonw_bool(w, "behind", true);
 		if (c->set_aside)
 			sc_jsonw_u64(w, "set_aside_rows", c->set_aside);
 		sc_jsonw_end(w);

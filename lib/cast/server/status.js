@@ -11,7 +11,6 @@ const TAIL_ROWS = 100
 const SILENT_MS = 60000 // figures beyond these limits are highlighted
 const UNARCHIVED_MS = 600000
 const LAG_ROWS = 1000
-const LAG_S = 300
 const CLOCK_MS = 300000
 const NOTICE_LINES = 5
 const NONE = '–'
@@ -91,8 +90,7 @@ function retireCommand({ name }) {
 
 const isSilent = ({ retired, age_ms, started_us }) =>
   !retired && (age_ms ?? server.time_ms - started_us / 1000) > SILENT_MS
-const isBehind = ({ lag_rows, lag_s, connections }) => lag_rows > (connections ? LAG_ROWS : 0) || lag_s > LAG_S
-const isLagging = stream => stream.lag_rows > LAG_ROWS || stream.consumers.some(isBehind)
+const isLagging = stream => stream.lag_rows > LAG_ROWS || stream.consumers.some(consumer => consumer.behind)
 const isStale = stream => stream.unarchived_ms > UNARCHIVED_MS
 const largestLag = stream => Math.max(stream.lag_rows, ...stream.consumers.map(consumer => consumer.lag_rows))
 const describeProblem = ({ kind, reason }) => kind === 'maintenance' ? `maintenance: ${reason}` : reason
@@ -248,7 +246,7 @@ function drawTotals() {
 
 const compareNames = new Intl.Collator('en', { numeric: true }).compare
 const sortKeys = { // descending; ties stay in name order
-  outage: stream => stream.in_outage ? 1 : 0,
+  problems: ({ health, in_outage }) => health === 'critical' ? 3 : in_outage ? 2 : health === 'ok' ? 0 : 1,
   name: () => 0,
   rate: stream => stream.rate ?? 0,
   age: stream => stream.retired ? -1 : stream.age_ms ?? -1,
@@ -387,8 +385,8 @@ function drawConsumers(consumers) {
   $('consumer-box').hidden = !consumers.length
   $('consumers').replaceChildren()
   for (const consumer of consumers.sort((a, b) => compareNames(a.name, b.name))) {
-    const { name, state, connections, lag_rows, lag_s, set_aside_rows } = consumer
-    const tone = isBehind(consumer) ? 'warn' : ''
+    const { name, state, connections, lag_rows, lag_s, behind, set_aside_rows } = consumer
+    const tone = behind ? 'warn' : ''
     const presence = connections > 1 ? `${connections} clients` : connections ? 'connected' : 'disconnected'
     const label = state === 'failed' || state === 'killed' ? [state, 'bad'] : [presence, connections ? '' : tone || 'muted']
     addRow($('consumers'), -1, [[name], label, [exact(lag_rows), tone],
@@ -491,9 +489,9 @@ function drawTimeline(timeline) {
 // The tail and the subscribers
 
 function drawTailState() {
-  const { paused, sampled, after, failed } = selected
+  const { paused, sampled, after, failed, hasEarlierRows } = selected
   const order = sampled ? 'sampled, newest first' : 'newest first'
-  const empty = failed ? 'not available' : 'waiting for a row'
+  const empty = failed ? 'not available' : hasEarlierRows ? 'only in the archive' : 'waiting for a row'
   setText($('pause'), paused ? 'Resume' : 'Pause')
   setText($('tail-state'), paused ? 'paused' : after ? order : empty, paused ? 'warn' : '')
   $('tail-box').hidden = !after
@@ -533,6 +531,7 @@ function acceptDetail(detail) {
   $('peers').replaceChildren()
   for (const { peer, reading, lag_rows } of slowest) addRow($('peers'), -1, [[peer], [reading], lagLabel(lag_rows)])
   selected.failed = Boolean(detail.tail_error)
+  selected.hasEarlierRows = detail.earlier_rows > 0
   if (!selected.paused) extendTail(detail)
   drawTailState()
 }
@@ -643,13 +642,19 @@ function showConnection(label, tone, notices, needsToken = false) {
   document.title = [...states.filter(Boolean), 'sc-serve', location.host].join(' · ')
 }
 
+// Problems are equal if they differ only in their commands, quoted names and numbers.
+function essenceOf({ level, text, commands = [] }) {
+  return level + commands.reduce((rest, command) => rest.replace(command, ''), text).replace(/(?<!\w)'[^']*'|\d[\w.]*/g, '')
+}
+
 function describeProblems({ unavailable_logs, maintenance, time_ms, has_prefix }) {
   const requested = requestedName()
   const offsetMs = time_ms - Date.now()
   const problems = unavailable_logs.map(({ name, reason }) => ({ level: 'critical', text: `${name} cannot be served: ${reason}` }))
-  for (const stream of streams.values()) {
-    const [worst] = problemsOf(stream)
-    if (worst) problems.push({ ...worst, text: `${formatName(stream.name)}: ${worst.text}` })
+  const worst = [...streams.values()].flatMap(stream => problemsOf(stream).slice(0, 1).map(problem => ({ ...problem, stream })))
+  for (const [first, ...equal] of Map.groupBy(worst, essenceOf).values()) {
+    const others = equal.length ? ` (and ${exact(equal.length)} more like it)` : ''
+    problems.push({ ...first, text: `${formatName(first.stream.name)}${others}: ${first.text}` })
   }
   const omitted = problems.sort(worstFirst).splice(NOTICE_LINES).length
   const lines = omitted ? [`${omitted} more; the link “stats” lists all.`] : []

@@ -35,7 +35,8 @@ static void read_times(struct sc_host *host)
 	struct sc_storage *storage = &host->storage;
 
 	storage->ahead_us = sc_log_ahead_us(host->log, NULL);
-	storage->last_row_us = storage->health.state.last_us;
+	storage->last_row_us = storage->health.state.rows ? storage->health.state.last_us
+							  : sc_settings_of(host->log)->floor_us;
 	if (storage->ahead_us)
 		sc_log_idle_since(host->log, &storage->last_row_us, NULL);
 	if (sc_time_is_ahead(storage->last_row_us, sc_wall_us()))
