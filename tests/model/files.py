@@ -173,6 +173,18 @@ def message_ids(paths: list[str]) -> set[str]:
     return {name for path in paths for name in re.findall(r"\br\d{5}\b", read(path)[0].decode())}
 
 
+def born_us(path: str) -> int:
+    return (os.statx(path, os.STATX_BTIME).stx_btime_ns or 0) // 1000
+
+
+def is_plain_copy(path: str, record: dict) -> bool:
+    """Whether the claim in RECORD is that of another directory, whose place has a log. The model has one host name."""
+    home = str(record.get("home", "")).partition(":")[2]
+    if not os.path.exists(f"{home}/archive.json"):
+        return False
+    return born_us(path) not in (record.get("home_born_us"), born_us(home))
+
+
 class LogFiles(Files):
     """A log's directory now."""
 
@@ -185,6 +197,7 @@ class LogFiles(Files):
         self.reached = max([self.skipped_to, *(int(Path(name).stem) for name in self.journals)])
         self.archive = directory(record["archive"]) if record else None
         self.owner, self.epoch = record.get("owner"), record.get("epoch", 0)
+        self.is_plain_copy = is_plain_copy(path, record)
         self.expiring = record.get("expiring", 0)  # the archive's new floor, if its disk had no space for that
         end = max([self.reached, *(row.offset + 1 for row in self.rows)])
         self.is_backup = 0 < end <= record.get("backup_next", 0)  # from sc-log backup, and neither restored nor appended to

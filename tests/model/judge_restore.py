@@ -32,6 +32,12 @@ def names_leftover(result: Result, row: Row) -> bool:
     )
 
 
+def set_aside(path: str) -> list[str]:
+    """The backups that a restore in place has renamed."""
+    directory, name = os.path.split(path)
+    return sorted(glob.glob(os.path.join(directory, f".{name}.old*")))
+
+
 class Backup(Judge, commands=("sc-log backup",)):
     def before(self) -> None:
         self.causes.add("damaged", causes.is_damaged(self.world, self.log))
@@ -99,7 +105,7 @@ class Restore(Judge, commands=("sc-log restore",)):
 
     def deleted_locally(self, rows: set[Row]) -> None:
         """A backup that is in place may be moved aside."""
-        aside = [files.LogFiles(path, self.world.rows).rows for path in glob.glob(f"{self.command.path}.*")]
+        aside = [files.LogFiles(path, self.world.rows).rows for path in set_aside(self.command.path)]
         if rows := rows.difference(*aside):
             super().deleted_locally(rows)
 
@@ -116,7 +122,7 @@ class Restore(Judge, commands=("sc-log restore",)):
         local = files.LogFiles(path, world.rows)
         if (reached := world.archive(self.path).reached) > self.archive.reached:
             world.before_skip[path, reached] = self.archive
-        if self.in_place and not local.stream and (aside := sorted(glob.glob(f"{path}.old*"))):
+        if self.in_place and not local.stream and (aside := set_aside(path)):
             world.backups[aside[-1]] = world.logs.pop(path).copied_to(aside[-1])  # it failed after moving the backup
         if not local.stream or self.log and (result.status > 1 or not self.in_place):
             return

@@ -40,7 +40,7 @@ class Deleting(Judge):
         copies = self.archive.rows & (self.log.verified if self.log.store else self.log.archiving.confirmed)
         if not self.log.store:  # it compares the segments of another copy once it has sealed their rows
             copies -= self.archive.sealed & self.local.journaled - self.local.sealed
-        if not self.log.store and self.local.archive and not self.world.local(self.log).epoch:
+        if not self.log.store and self.local.archive and (self.local.is_plain_copy or not self.world.local(self.log).epoch):
             # A backup or trial copy does not count what its original has archived since.
             held = files.load(f"{self.log.path}/archive.json").get("held", [])
             copies = {row for row in copies if any(first <= row.offset < end for first, end in held)}
@@ -70,7 +70,7 @@ class Deleting(Judge):
 
     def harmless(self) -> set[str]:
         """A copy without a claim falls behind its original's archive, and may still delete the rows that both have."""
-        if self.local.epoch:
+        if self.local.epoch and not self.local.is_plain_copy:
             return set()
         observes = self.local.archive and not self.command.has("--archive") and not self.is_misused_backup()
         return {"taken_over"} | (causes.APART if observes else set())
@@ -166,13 +166,14 @@ class Seal(Deleting, commands=("sc-seal",)):
         self.limited = command.has("--keep-rows", "--keep-local")
         self.causes.add("unarchived", self.log.store and self.limited and self.unverified(self.local.rows))
         self.causes.add("taken_over", self.log.store and self.archive.owner not in self.owners())
+        self.causes.add("taken_over", self.local.is_plain_copy)
         self.causes.add("forked", causes.is_forked(self.log))
         self.causes.add("store-url", (self.limited or command.has("--keep-archive")) and causes.has_wrong_store_url(self.log))
 
     def reaches_recorded_archive(self) -> bool:
         """A backup or trial restore leaves the archive to its original. Another job may have a directory that is away."""
         local = self.local
-        is_copy = not (self.log.store or local.epoch or self.is_misused_backup())
+        is_copy = local.is_plain_copy or not (self.log.store or local.epoch or self.is_misused_backup())
         if is_copy or not self.path or self.path != (local.archive or local.shared_archive):
             return False
         return files.on_s3(self.path) or os.access(self.path, os.W_OK)

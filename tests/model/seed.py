@@ -18,6 +18,7 @@ import files
 from advice import run
 from aside import SettingAside
 from audit import audit
+from copying import Copying
 from operations import OPERATIONS, apply, archive_option, create
 from paging import Paging
 from scenarios import Scenario, scenario_of
@@ -27,7 +28,7 @@ from state import World
 STEP_S = 10  # how far the clock advances between steps
 SUBJECTS = [None, None, None, "damage", "damage", "damage", "limits", "limits", "clock"]
 HARMS = ["flipped", "missing", "missing", "flipped truncated", "flipped truncated missing"]
-EXTRAS = {"pages": Paging, "aside": SettingAside}  # they act between the steps
+EXTRAS = {"pages": Paging, "aside": SettingAside, "copies": Copying}  # they act between the steps
 FILLED_BY = {"disk": "fill_disk", "vault": "fill_archive_disk"}
 
 
