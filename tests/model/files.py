@@ -174,15 +174,16 @@ def message_ids(paths: list[str]) -> set[str]:
 
 
 def born_us(path: str) -> int:
-    return (os.statx(path, os.STATX_BTIME).stx_btime_ns or 0) // 1000
+    seconds = subprocess.check_output(["stat", "--dereference", "--format=%.6W", path], env={"LC_ALL": "C"})
+    return int(seconds.replace(b".", b""))
 
 
 def is_plain_copy(path: str, record: dict) -> bool:
     """Whether the claim in RECORD is that of another directory, whose place has a log. The model has one host name."""
     home = str(record.get("home", "")).partition(":")[2]
-    if not os.path.exists(f"{home}/archive.json"):
+    if not os.path.exists(f"{home}/archive.json") or os.path.samefile(home, path):
         return False
-    return born_us(path) not in (record.get("home_born_us"), born_us(home))
+    return born_us(path) != record.get("home_born_us")
 
 
 class LogFiles(Files):
