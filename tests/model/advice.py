@@ -364,7 +364,7 @@ def take(r: Refusal, way: Way, tried: set[str]) -> Refusal | None:
             resolve(run_commands(r, stopped.rest), set())  # the new rows have yet to be added
     if r.result.status == 1 or r.command.name != "sc-seal" and r.command.name in advised:
         return None  # the advice has done the command's work
-    if has_restored_rows(r):
+    if has_restored_rows(r) or "--archive none" in way.text and r.log and world.local(r.log).is_plain_copy:
         return None
     command = again(r, advised)
     log = world.logs.get(command.path)
