@@ -25,7 +25,7 @@ enum sc_home_kind sc_home_kind_of(const struct sc_archive_record *record, const 
 bool sc_home_is_copy(const struct sc_log *log);
 /* Makes LOG's directory the home in RECORD. True if that has changed RECORD. */
 bool sc_home_adopt(struct sc_archive_record *record, const struct sc_log *log);
-/* Stores LOG's present host and path, unless it is a copy. A failure is left to the next call. */
+/* Stores LOG's present host and path, or that it is a copy. A failure is left to the next call. */
 void sc_home_note(const struct sc_log *log);
 /* For a record that was stored without a home. Gives it an unknown one if it was copied into LOG. */
 void sc_home_infer(struct sc_archive_record *record, const struct sc_log *log);

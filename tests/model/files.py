@@ -181,7 +181,9 @@ def born_us(path: str) -> int:
 def is_plain_copy(path: str, record: dict) -> bool:
     """Whether the claim in RECORD is that of another directory, whose place has a log. The model has one host name."""
     home = str(record.get("home", "")).partition(":")[2]
-    if not os.path.exists(f"{home}/archive.json") or os.path.samefile(home, path):
+    if not os.path.exists(f"{home}/archive.json"):
+        return "copied" in record
+    if os.path.samefile(home, path):
         return False
     return born_us(path) != record.get("home_born_us")
 

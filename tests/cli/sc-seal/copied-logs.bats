@@ -235,3 +235,29 @@ on_s3() {
 	sc-log verify staging/t
 	[[ $(fingerprint nas) == "$before" ]]
 }
+
+@test "a copy that was sealed beside its original stays a copy after that has moved" {
+	copied_log
+	sc-seal staging --archive none
+	mv prod live
+	run -77 sc-seal staging --keep-archive 7d
+	more live/t 41 41
+	sc-seal live
+	has_rows nas/t 41
+}
+
+@test "no report about a copy advises naming the archive unconditionally, or deleting it" {
+	copied_log
+	more staging/t 41 42
+	start server sc-serve staging --listen 127.0.0.1:0 --maintain
+	wait_for has server.err '--archive none (for sc-serve, in SC_SEAL_OPTIONS)'
+	stop server
+	run -2 sc-log check staging/t
+	[[ $output == *"until sc-seal succeeds, run: sc-seal $PWD/staging/t"[\;\|]* ]]
+	SC_SEAL_OPTIONS='--archive none' serve server staging --maintain
+	wait_for sc-log check staging/t
+	stop server
+	mkdir own
+	run -0 sc-seal staging --archive own --move-archive
+	[[ $output == *'which its original still uses'* ]]
+}
