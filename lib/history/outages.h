@@ -14,7 +14,7 @@
 
 #define SC_OUTAGES_NO_RECORD \
 	"the log has no record of outages, so messages may be missing without one; only sc-capture --log " \
-	"and a copy with --outages record them"
+	"and sc-log copy record them"
 
 struct sc_source_outages {
 	struct sc_outage_queue queue;

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
+#include "cli/meter.h"
 #include "cli/opt.h"
 #include "cli/say.h"
 #include "log/report/jobs.h"
@@ -141,4 +142,30 @@ int sc_consumer_start(const char *start, uint64_t *ret_offset, struct sc_err *er
 		return sc_err_next(err, POSITIONS "; to count from the end, use --last %s",
 				   start + 1);
 	return sc_err_next(err, POSITIONS);
+}
+
+const char *const sc_copy_roles[] = { [SC_COPY_NONE] = "none",
+				      [SC_COPY_IDENTIFY] = "identify",
+				      [SC_COPY_ROWS] = "rows",
+				      [SC_COPY_ARRAYS] = "arrays",
+				      NULL };
+
+void sc_consumer_show_copy(const struct sc_consumer_options *o, const struct sc_common *common)
+{
+	if (o->for_copy != SC_COPY_IDENTIFY)
+		sc_meter_begin("copy", common);
+}
+
+void sc_consumer_advise_copy(const struct sc_consumer_options *o, const char *archive_option,
+			     struct sc_err *err)
+{
+	if (!o->for_copy)
+		return;
+	if (sc_err_is_why(err, "evicted") || sc_err_is_why(err, "too_old"))
+		sc_err_next(err,
+			    "if an archive has those rows, add %s; to accept their loss, run the "
+			    "copy once with --from earliest",
+			    archive_option);
+	else
+		sc_err_next(err, "if the stream was recreated, run the copy again to add its rows");
 }

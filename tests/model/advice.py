@@ -14,6 +14,7 @@ or is done by hand: the model cannot tell whether those apply, so it tries the n
 import contextlib
 import os
 import re
+import shlex
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
@@ -276,43 +277,44 @@ def ways_out(r: Refusal) -> list[Way]:
     return [way for way in ways if way]
 
 
-def read_intact_rows(world: World, command: Command) -> Result:
-    """A reader that stops at damaged rows names them, and the operator continues after them."""
+def copy_intact_rows(world: World, command: Command) -> Result:
+    """A copy that stops at damaged rows names them, and the operator continues after them. Its judge gets the rows that are due."""
+    start = f"--from {command.options['--from']}" if command.has("--from") else ""
+    read = perform(world, Command(f"sc-log read {shlex.quote(command.operands[0])} {start}"))
+    command.stdin, command.meets_damage = read.lines, read.status == 65
+    if read.refused and not command.meets_damage:
+        return read
     result = perform(world, command)
     if result.status != 65 or "last" not in result.error or world.faults:
         return result
     rest = command.copy()
     rest.options["--from"] = str(result.error["last"] + 1)
-    later = read_intact_rows(world, rest)
-    later.lines[:0] = result.lines
-    return later
+    return copy_intact_rows(world, rest)
 
 
 def run_commands(r: Refusal, text: str) -> Refusal | None:
     """Run advised commands as a shell would, each under its judge. Returns the refusal that ends them."""
     world = r.world
     while text:
-        pipeline, _, text = text.partition(" && ")
-        stdin = None
-        for command in map(Command, pipeline.split(" | ")):
-            if command.name == "mv":
-                world.move(*map(os.path.relpath, command.operands))
-            elif command.name == "rm":
-                for path in command.operands:
-                    world.remove(os.path.relpath(path))
-            else:
-                command.stdin = again(r).stdin if stdin is None and command.name == r.command.name else stdin or []
-                result = (read_intact_rows if command.name == "sc-log read" else perform)(world, command)
-                if result.refused:
-                    return Refusal(world, command, result, rest=text)
-                stdin = result.lines
+        first, _, text = text.partition(" && ")
+        command = Command(first)
+        if command.name == "mv":
+            world.move(*map(os.path.relpath, command.operands))
+        elif command.name == "rm":
+            for path in command.operands:
+                world.remove(os.path.relpath(path))
+        else:
+            command.stdin = again(r).stdin if command.name == r.command.name else []
+            result = (copy_intact_rows if command.name == "sc-log copy" else perform)(world, command)
+            if result.refused:
+                return Refusal(world, command, result, rest=text)
     return None
 
 
 def again(r: Refusal, advised: str = "") -> Command:
     """The refused command, as the operator would repeat it."""
     command = r.command.copy()
-    if command.stdin and not command.has("--source", "--pairs"):
+    if command.stdin and not command.has("--source") and command.name != "sc-log copy":
         command.stdin = r.world.messages(len(command.stdin))  # the first ones may have been stored
     if r.log and r.log.path in r.world.logs and command.path not in r.world.logs:
         command.operands[0] = r.log.path
@@ -408,6 +410,8 @@ def is_unrelated(second: Refusal, first: Refusal) -> bool:
         return True
     if second.kind == first.kind:
         return False
+    if second.command.name == "sc-log copy" and "--no-times" in second.result.error.get("next", ""):
+        return True  # both logs have recorded at the same time, or one had a wrong clock
     if second.command.name == "sc-seal" and why in ("outdated_limits", "unarchived"):
         return True  # it has done what was advised, and only the retention after that is refused
     if "--store" in added and second.command.name in ("sc-log replicate", "sc-log migrate"):

@@ -1,12 +1,13 @@
 """The commands that create a log, add rows to it, or bring a replica up to date."""
 
+import json
 import os
 
 import causes
 import files
 from judges import Judge
 from shell import Result
-from state import Archiving, Log, Store, World, row_id, spans, timeline
+from state import HOUR, Archiving, Log, Store, World, row_id, spans, timeline
 
 
 class Create(Judge, commands=("sc-log create",)):
@@ -175,8 +176,6 @@ class Append(Update, commands=("sc-log append",)):
             # To resume would delete the side file, which may be the only copy of a damaged row.
             damaged = {row_id(row.line) for row in causes.damaged_rows(self.world, self.log)}
             self.causes.add("damaged", damaged & self.local.aside)
-        if self.command.has("--pairs"):  # copied rows no longer come from their source
-            self.world.sent.update({row_id(line): 0 for line in self.command.stdin})
         self.repeated = set(self.log.history) if self.log and self.command.has("--source") else set()
         self.must_warn = self.log and causes.is_future(self.world, self.log, self.local.tip) and not self.world.appenders
 
@@ -219,3 +218,49 @@ class Append(Update, commands=("sc-log append",)):
         sources = [row.source for row in remembered if row.source]
         if twice := [row for row in log.history if sources.count(row.source) > 1]:
             self.fault("repeated", f"left the same source offsets in the rows {spans(twice)}")
+
+
+class Copy(Append, commands=("sc-log copy",)):
+    """Its input is what a reader has found in FROM. The rows keep their times and outages."""
+
+    def before(self) -> None:
+        super().before()
+        world, command = self.world, self.command
+        world.sent.update({row_id(line): 0 for line in command.stdin})  # copied rows no longer come from their source
+        self.must_warn, self.tip = False, self.log.tip.offset if self.log and self.log.tip else 0
+        self.times, self.outages = self.read(command.operands[0], command.options.get("--from") or "earliest")
+        info = world.shell.query(f"sc-log info --json {command.path}").lines
+        self.last_us = info and json.loads(info[0]).get("last_us") or 0
+        self.causes.add("damaged", command.meets_damage)
+        fit = all(self.last_us <= time_us < (world.shell.now + HOUR) * 10**6 for time_us in self.times.values())
+        self.causes.add("times", not fit and not command.has("--no-times"))
+
+    def read(self, path: str, start: str) -> tuple[dict[str, int], set[tuple[str, str]]]:
+        """The time of each message, and the periods of the outages before one."""
+        times, outages, pending = {}, set(), set()
+        for line in self.world.shell.query(f"sc-log read {path} --from {start} --times --outages").lines:
+            value = json.loads(line)
+            if isinstance(value, list):
+                times[row_id(line)] = value[1]
+                outages |= pending
+            else:
+                pending.add((value["sc_outage"].get("began"), value["sc_outage"].get("ended")))
+        return times, outages
+
+    def after(self, result: Result) -> None:
+        result.lines = []
+        super().after(result)
+        log = self.world.logs.get(self.command.path)
+        if not log or "forked" in self.causes.all or self.command.has("--no-times"):
+            return
+        times, outages = self.read(log.path, str(self.tip or "earliest"))
+        for row in log.history:
+            message = row_id(row.line)
+            if row.offset > self.tip and message in times and message in self.times:
+                row.stamp = times[message] // 10**6
+                twins = [other for other in self.world.rows.values() if row_id(other.line) == message]
+                row.earliest = min(row.stamp, *(twin.earliest for twin in twins))
+                if times[message] != max(self.times[message], self.last_us):
+                    self.fault("copied-time", f"gave {row.line} the time {times[message]} instead of {self.times[message]}")
+        if result.status == 0 and times and (missing := self.outages - outages):
+            self.fault("copied-outage", f"did not copy the outages {sorted(missing)}")

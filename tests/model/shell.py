@@ -46,6 +46,7 @@ class Command:
 
     def __init__(self, text: str, stdin: list[str] | None = None) -> None:
         self.stdin = stdin or []
+        self.meets_damage = False  # in the source of a copy
         words = ["--archive" if word == "-A" else word for word in shlex.split(text)]
         length = 2 if words[0] == "sc-log" else 1
         self.name = " ".join(words[:length])
@@ -60,7 +61,7 @@ class Command:
 
     @property
     def path(self) -> str:
-        return os.path.relpath(self.operands[0])
+        return os.path.relpath(self.operands[self.name == "sc-log copy"])
 
     @property
     def archive(self) -> str | None:

@@ -108,7 +108,8 @@ bool sc_subscription_outages_message(struct subscription *s, struct sc_span mess
 		return false;
 	sc_client_blocks_discount(&s->blocks, message.len);
 	if (sc_span_is(value, SC_OUTAGES_NONE)) {
-		warn_of_absence(s, SC_OUTAGES_NO_RECORD);
+		if (!s->o->is_copy)
+			warn_of_absence(s, SC_OUTAGES_NO_RECORD);
 	} else if (sc_span_is(value, SC_OUTAGES_DAMAGED)) {
 		warn_of_damage(s);
 	} else if (sc_span_is(value, SC_OUTAGES_UNREADABLE)) {

@@ -22,6 +22,7 @@ struct sc_subscription_options {
 	struct sc_client_options connection;
 	struct sc_session_options session; /* without its target, which the URL gives */
 	struct sc_selection selection;
+	bool is_copy;                      /* for sc-log copy, whose user has not asked for outages */
 	bool has_start;                    /* --start was given: the URL may not name an offset */
 	const char *name;                  /* of the consumer, for progress reports; or NULL */
 	struct sc_delivery_options delivery;

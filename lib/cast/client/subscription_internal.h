@@ -28,6 +28,7 @@ enum phase {
 struct subscription {
 	struct sc_pipe pipe; /* first */
 	const struct sc_subscription_options *o;
+	struct sc_subscription_result *result;
 	struct sc_session *session;
 	struct sc_query query;
 	struct sc_lookback window;
