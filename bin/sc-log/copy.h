@@ -35,6 +35,7 @@ struct copy_reader {
 	pid_t pid;
 	int fd, stop_fd;
 	pthread_t stopper;
+	bool shows_progress;
 };
 /* The reader gets those options of O that it has. copy_reader_end must follow a success. */
 int copy_reader_start(const struct copy *c, const struct copy_opts *o, struct copy_reader *ret_reader,
@@ -43,15 +44,14 @@ int copy_reader_start(const struct copy *c, const struct copy_opts *o, struct co
 int copy_reader_end(struct copy_reader *r, int rc, struct sc_err *err);
 /* Sets c->id and c->end. The reader also refuses the options that it cannot use. */
 int copy_identify(struct copy *c, struct sc_err *err);
-/* The first row of FROM in RANGE, or offset 0 if there is none. Its time is 0 unless it is WITH_TIME. */
-int copy_locate(const struct copy *c, struct sc_range range, bool with_time, struct sc_log_point *ret_row,
-		struct sc_err *err);
+/* The first row of FROM among ROWS, or offset 0 if there is none. Its time is 0 without rows.times. */
+int copy_locate(const struct copy *c, struct sc_selection rows, struct sc_log_point *ret_row, struct sc_err *err);
 
 /* copy_source.c */
 /* Sets c->label, c->cursor and c->selection. */
 int copy_choose_label(struct copy *c, struct sc_err *err);
 /* Closes TO to the users who cannot read FROM. */
-void copy_restrict(const struct copy *c);
+int copy_restrict(const struct copy *c, struct sc_err *err);
 
 /* copy_selection.c */
 struct copy_position {
@@ -61,5 +61,7 @@ struct copy_position {
 /* Compares this run's selection with the last one's, updates both files, and sets the start of READER. */
 int copy_position(const struct copy *c, struct copy_opts *reader, struct copy_position *ret_position,
 		  struct sc_err *err);
+/* After a program has failed on a row: the next run may have other programs. */
+void copy_forget_programs(const struct copy *c);
 
 #endif

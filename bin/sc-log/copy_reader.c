@@ -205,6 +205,7 @@ int copy_reader_start(const struct copy *c, const struct copy_opts *o,
 	put_command(c, *o, &command);
 	argv = (char **)sc_calloc(command.count + 1, sizeof(*argv));
 	ret_reader->stop_fd = c->stop_fd;
+	ret_reader->shows_progress = !o->common.quiet && !o->common.json && isatty(STDERR_FILENO);
 	if (!argv || command.failed || !sc_bytes_str(&command.unlisted))
 		rc = sc_err_nomem(err, TRIED);
 	else
@@ -224,6 +225,8 @@ int copy_reader_end(struct copy_reader *r, int rc, struct sc_err *err)
 		kill(r->pid, SIGKILL);
 	pthread_join(r->stopper, nullptr);
 	reap(r, &status);
+	if (!has_ended && r->shows_progress)
+		fputs("\r\033[K", stderr);
 	if (has_ended && sc_stop_signal())
 		return 128 + sc_stop_signal();
 	if (!has_ended || status == 0)
@@ -280,13 +283,13 @@ int copy_identify(struct copy *c, struct sc_err *err)
 	return 0;
 }
 
-int copy_locate(const struct copy *c, struct sc_range range, bool with_time,
-		struct sc_log_point *ret_row, struct sc_err *err)
+int copy_locate(const struct copy *c, struct sc_selection rows, struct sc_log_point *ret_row,
+		struct sc_err *err)
 {
 	const struct copy_opts *given = c->o;
-	const struct copy_opts o = {
+	struct copy_opts o = {
 		.common = { .quiet = true, .json = given->common.json },
-		.rows = { .range = range, .count = 1, .times = with_time },
+		.rows = rows,
 		.consumer.for_copy = SC_COPY_ROWS,
 		.net = given->net,
 		.archive = given->archive,
@@ -294,11 +297,14 @@ int copy_locate(const struct copy *c, struct sc_range range, bool with_time,
 		.catch_up = given->catch_up,
 	};
 	char text[64];
-	const int rc = ask(c, &o, text, sizeof(text), err);
-	struct sc_span rest = sc_span_str(rc == 0 && text[0] ? text + 1 : "");
+	struct sc_span rest;
+	int rc;
 
+	o.rows.count = 1;
+	rc = ask(c, &o, text, sizeof(text), err);
+	rest = sc_span_str(rc == 0 && text[0] ? text + 1 : "");
 	*ret_row = (struct sc_log_point){};
-	if (sc_u64_parse(sc_span_split(&rest, ','), &ret_row->offset) && with_time)
+	if (sc_u64_parse(sc_span_split(&rest, ','), &ret_row->offset) && rows.times)
 		sc_i64_parse(sc_span_split(&rest, ','), &ret_row->time_us);
 	return rc;
 }

@@ -23,6 +23,7 @@ struct selection {
 		programs; /* a JSON array of the options that select rows, other than the range */
 	struct sc_ranges omitted; /* the offsets that a start has passed */
 	int64_t omitted_until_us; /* all their rows are older; INT64_MAX: that is not known */
+	int64_t started; /* the offset that --start gave, or 0. Only an explicit start wants the rows before it. */
 };
 
 /* The filter in a server's URL. Its other keys select no rows, and can be secrets. */
@@ -70,8 +71,10 @@ static int read_selection(const struct copy *c, struct sc_bytes *text, struct se
 		return rc;
 	if (sc_json_scan(sc_bytes_span(text), &root, nullptr) == 0 && root.kind == SC_JSON_OBJECT &&
 	    sc_json_get(&root, "programs", &programs) &&
+	    sc_json_get_i64(&root, "started", &s->started) &&
 	    sc_json_get_i64(&root, "omitted_until_us", &s->omitted_until_us)) {
-		s->programs = programs.text;
+		if (programs.kind != SC_JSON_NULL)
+			s->programs = programs.text;
 		rc = sc_ranges_parse(&s->omitted, &root, "omitted", err);
 		if (rc != SC_E_DATA)
 			return rc;
@@ -91,6 +94,7 @@ static int write_selection(const struct copy *c, const struct selection *s, stru
 
 	sc_jsonw_object(&w, nullptr);
 	sc_jsonw_raw(&w, "programs", s->programs);
+	sc_jsonw_i64(&w, "started", s->started);
 	sc_ranges_put(&s->omitted, &w, "omitted");
 	sc_jsonw_i64(&w, "omitted_until_us", s->omitted.count ? s->omitted_until_us : 0);
 	if (sc_jsonw_finish_line(&w) < 0)
@@ -123,7 +127,7 @@ static int locate(const struct copy *c, uint64_t from, const int64_t *since_us,
 					.since_given = since_us != nullptr,
 					.since_us = since_us ? *since_us : 0 };
 	struct sc_log_point row;
-	const int rc = copy_locate(c, range, false, &row, err);
+	const int rc = copy_locate(c, (struct sc_selection){ .range = range }, &row, err);
 
 	*ret_offset = row.offset ? row.offset : UINT64_MAX;
 	return rc;
@@ -157,19 +161,39 @@ static int find_wanted(const struct copy *c, const struct selection *s,
 	return rc;
 }
 
+/* The same for the rows before an earlier --start. */
+static int find_wanted_before_start(const struct copy *c, const struct selection *s,
+				    struct sc_offsets *wanted, struct sc_err *err)
+{
+	const struct sc_range *range = &c->o->rows.range;
+	uint64_t first = range->from;
+	int rc = 0;
+
+	if (first >= (uint64_t)s->started || (!first && !range->since_given))
+		return 0;
+	if (range->since_given)
+		rc = locate(c, first, &range->since_us, &first, err);
+	if (rc == 0 && first < (uint64_t)s->started)
+		*wanted = (struct sc_offsets){ first, (uint64_t)s->started };
+	return rc;
+}
+
 /* Moves P back if this run wants rows that the last ones have passed. */
 static int reconsider(const struct copy *c, struct sc_span programs, struct selection *s,
 		      struct copy_position *p, struct sc_err *err)
 {
 	struct sc_offsets wanted = { 1, UINT64_MAX };
 	const bool differs = !sc_span_equal(s->programs, programs);
-	const int rc = differs ? 0 : find_wanted(c, s, &wanted, err);
+	int rc = differs ? 0 : find_wanted(c, s, &wanted, err);
 
+	if (rc == 0 && !differs)
+		rc = find_wanted_before_start(c, s, &wanted, err);
 	if (rc != 0 || !wanted.first)
 		return rc;
 	if (wanted.first <= p->stored)
 		return refuse(c, p->stored, differs ? "other options" : "a later start", err);
 	s->programs = programs;
+	s->started = p->stored ? s->started : 0;
 	sc_ranges_clip(&s->omitted, 0, p->stored + 1);
 	p->passed = p->stored;
 	return 0;
@@ -210,6 +234,26 @@ static int apply_start(const struct copy *c, struct selection *s, struct copy_po
 	return rc;
 }
 
+/* For a first run. The reader applies --start, but with a cursor its --last would count unselected rows too. */
+static int apply_first_start(const struct copy *c, struct selection *s, struct copy_position *p,
+			     struct sc_err *err)
+{
+	struct sc_selection rows = c->o->rows;
+	struct sc_log_point first;
+	uint64_t offset = 0;
+	int rc = c->o->consumer.start ? sc_consumer_start(c->o->consumer.start, &offset, err) : 0;
+
+	s->started = (int64_t)(rc == 1 ? c->end : offset);
+	if (rc != 0 || !rows.last)
+		return MIN(rc, 0);
+	rows.speed = 0;
+	rows.times = rows.outages = false;
+	rc = copy_locate(c, rows, &first, err);
+	if (rc == 0)
+		p->passed = (first.offset ? first.offset : c->end) - 1;
+	return rc;
+}
+
 /* A cursor only moves forward, so it is created again. */
 static int rewind_cursor(const char *path, struct sc_cursor **cursor, struct sc_err *err)
 {
@@ -238,7 +282,7 @@ static int read_position(const struct copy *c, const struct sc_cursor *cursor, u
 }
 
 /* From now on the cursor gives the start. Only a time that no row has reached is left to the reader. */
-static void set_start(struct copy_opts *reader, uint64_t passed, bool has_cursor, bool awaits)
+static void set_start(struct copy_opts *reader, uint64_t passed, bool awaits)
 {
 	struct sc_range *range = &reader->rows.range;
 
@@ -246,9 +290,8 @@ static void set_start(struct copy_opts *reader, uint64_t passed, bool has_cursor
 	range->from_given = range->since_given = awaits;
 	range->from = awaits && passed ? passed + 1 : 0;
 	range->since_us = awaits ? range->since_us : 0;
-	if (has_cursor)
-		reader->rows.last = 0;
-	if (!awaits && !reader->rows.last && !reader->consumer.start)
+	reader->rows.last = 0;
+	if (!awaits && !reader->consumer.start)
 		reader->consumer.start = "earliest";
 }
 
@@ -270,7 +313,7 @@ int copy_position(const struct copy *c, struct copy_opts *reader,
 	if (rc == 0)
 		rc = read_position(c, cursor, &saved, &p, err);
 	if (rc == 0 && !p.stored && access(c->cursor, F_OK) < 0) /* so that a later chmod lasts */
-		copy_restrict(c);
+		rc = copy_restrict(c, err);
 	if (rc == 0)
 		rc = read_selection(c, &was, &s, err);
 	if (rc == 0)
@@ -278,6 +321,8 @@ int copy_position(const struct copy *c, struct copy_opts *reader,
 	/* In this order, a kill never leaves a cursor that has passed more than the selection admits. */
 	if (rc == 0 && p.passed < saved)
 		rc = rewind_cursor(path, &cursor, err);
+	if (rc == 0 && !p.passed && !sc_cursor_exists(cursor))
+		rc = apply_first_start(c, &s, &p, err);
 	if (rc == 0)
 		rc = apply_start(c, &s, &p, &awaits, err);
 	if (rc == 0)
@@ -288,7 +333,7 @@ int copy_position(const struct copy *c, struct copy_opts *reader,
 		rc = sc_cursor_move(cursor, p.passed, err);
 	if (rc == 0) {
 		reader->consumer.cursor = path;
-		set_start(reader, p.passed, sc_cursor_exists(cursor), awaits);
+		set_start(reader, p.passed, awaits);
 		*ret_position = p;
 	}
 	sc_cursor_close(cursor);
@@ -296,4 +341,18 @@ int copy_position(const struct copy *c, struct copy_opts *reader,
 	sc_bytes_done(&programs);
 	sc_bytes_done(&was);
 	return rc;
+}
+
+void copy_forget_programs(const struct copy *c)
+{
+	struct sc_bytes was = SELECTION_TEXT;
+	struct selection s = {};
+	struct sc_err ignored;
+
+	if (read_selection(c, &was, &s, &ignored) == 0) {
+		s.programs = SC_SPAN("null");
+		write_selection(c, &s, sc_bytes_span(&was), &ignored);
+	}
+	sc_ranges_done(&s.omitted);
+	sc_bytes_done(&was);
 }

@@ -175,7 +175,7 @@ void sc_subscription_outages_report(struct subscription *s)
 {
 	struct sc_err warning;
 
-	if (!has_end(&s->o->session) || s->o->selection.outages ||
+	if (!has_end(&s->o->session) || s->o->selection.outages || s->o->is_copy ||
 	    !sc_outages_describe_counts(&sc_delivery_outages(s->delivery)->taken,
 					sc_session_stream(s->session), &warning))
 		return;

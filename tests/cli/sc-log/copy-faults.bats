@@ -98,6 +98,12 @@ hides() {
 	chmod 755 b
 	"${owner[@]}" sc-log copy -q home/a b
 	"${outsider[@]}" sc-log read b
+
+	sc-log create shared
+	chown -R 4204 shared
+	chmod -R a+rwX shared
+	run -77 "${owner[@]}" sc-log copy -q home/a shared
+	[[ -z $(sc-log read shared) ]]
 }
 
 @test "the results of join-history and extend-log are as private as their sources" {

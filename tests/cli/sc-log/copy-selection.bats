@@ -69,6 +69,29 @@ from_both() { # CHECK
 	from_both check
 }
 
+@test "--last counts the selected rows" {
+	copy a b --last 2 -w '.n % 2 == 0'
+	numbers_are b '6 8'
+	copy a c --last 2 --to 5
+	numbers_are c '4 5'
+	serve server a
+	run -64 copy "$url/a" d --last 2 -w '.n % 2 == 0'
+	[[ ! -e d ]]
+}
+
+@test "an explicit start gets the rows before an earlier --start, or is refused" {
+	check() {
+		copy "$from" b --start latest
+		copy "$from" b --since "$(hour 8)"
+		numbers_are b '8 9'
+		rm -r b
+		copy "$from" b --start 8
+		run -79 copy "$from" b --from 1
+		copy "$from" b
+	}
+	from_both check
+}
+
 @test "periods can be copied twice, whether or not they are consecutive" {
 	check() {
 		for _ in 1 2; do
@@ -141,6 +164,9 @@ from_both() { # CHECK
 		numbers_are b '1 2 3 4'
 		copy "$from" b -F .n
 		numbers_are b '1 2 3 4 5 6 7 8 9'
+		rm -r b
+		run -65 copy "$from" b --from 3 -F 'if .n == 5 then error else .n end'
+		run -79 copy "$from" b -F .n
 	}
 	from_both check
 }

@@ -82,6 +82,7 @@ teardown() { sc_teardown; }
 	serve server a
 	for from in a "$url/a"; do
 		rm -rf b
+		[[ -z $(copy "$from" "since${#from}" --since '2024-01-01 03:05 UTC' 2>&1) ]]
 		copy "$from" b --to 3
 		copy "$from" b
 		copy "$from" b
@@ -132,7 +133,7 @@ teardown() { sc_teardown; }
 	[[ $(sc-log read text --last 1) == '[3,"n=3"]' ]]
 	sc-log append -q a <<<'{"n":4,"more":true}'
 	run -65 copy a typed
-	[[ $output == *"source row '4'"*--evolve* && $output != *--skip-bad* && $output != *line* ]]
+	[[ $output == *"source offset '4'"*--evolve* && $output != *--skip-bad* && $output != *line* ]]
 	copy a typed --evolve
 	numbers_are typed '1 2 3 4'
 }
@@ -177,6 +178,18 @@ teardown() { sc_teardown; }
 		copy "clone$n" a --from 4
 	done
 	numbers_are a '1 2 3 4 5'
+}
+
+@test "another --from does not copy a backup's rows twice" {
+	sc-log backup -q a saved
+	add 4 6
+	copy a saved --from 4
+	add 7 8
+	run -79 copy a saved --from 5
+	[[ $output == *'use --from 7;'* ]]
+	copy a saved --from 7
+	copy a saved --from 4
+	numbers_are saved '1 2 3 4 5 6 7 8'
 }
 
 @test "copy-log is the same command, without the summary" {

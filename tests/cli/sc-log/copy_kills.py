@@ -7,6 +7,7 @@
 import json
 import os
 import random
+import shutil
 import signal
 import subprocess
 import sys
@@ -42,7 +43,7 @@ def position():
 
 
 def kill_once(command, rng):
-    """The copy, its reader or both die, either during the start or after some progress."""
+    """The copy, its reader or both die, either during the start or after some progress. False if it has finished first."""
     before, end = position(), time.monotonic() + LIMIT_S
     copy = subprocess.Popen([*command, "--speed", "400x"], start_new_session=True, stderr=subprocess.DEVNULL)
     while rng.random() < 0.999 and position() == before and copy.poll() is None:
@@ -55,7 +56,7 @@ def kill_once(command, rng):
     elif victim == "both" and copy.poll() is None:
         os.killpg(copy.pid, signal.SIGKILL)
     copy.kill()
-    assert copy.wait() != 0, "the copy has ended before its kill"
+    return copy.wait() != 0
 
 
 def compare():
@@ -75,8 +76,13 @@ def main():
         return
     command = ["sc-log", "copy", "-q", "--filter", FILTER, sys.argv[2], "copied", *sys.argv[3:]]
     rng = random.Random(1)
-    for _ in range(int(sys.argv[1])):
-        kill_once(command, rng)
+    kills = 0
+    while kills < int(sys.argv[1]):
+        if kill_once(command, rng):
+            kills += 1
+        else:
+            compare()
+            shutil.rmtree("copied")
     subprocess.run(command, check=True)
     compare()
 
