@@ -30,7 +30,7 @@ SELECT count_if(contains(msg, 'pay')) FROM log
 SELECT msg, count(*) FROM log GROUP BY 1 ORDER BY 1
 SELECT count(*) FROM (SELECT DISTINCT msg FROM log)
 SELECT msg->>'level' FROM log WHERE msg = 'failed'
-CREATE TABLE x AS FROM range(1); SELECT count(*) FROM log WHERE msg <> 'served'
+CREATE TABLE x AS FROM range(1); SELECT count(*) FROM log WHERE msg <> '404'
 SELECT (SELECT count(*) FROM log WHERE msg LIKE '%pay%' AND sc_offset < time) FROM range(3, 4) r(time)
 END
 	[[ $stderr == *"add --infer or write msg->>'msg'; for the whole row, write msg::VARCHAR" ]]
@@ -69,6 +69,15 @@ END
 	gives ERROR t --infer "SELECT severity FROM log WHERE msg = 'failed'"
 	gives 0 t --from 3 "SELECT count(*) FROM log WHERE msg = 'failed'"
 	gives 0 t --from 4 "SELECT count(*) FROM log WHERE msg = 'failed'"
+}
+
+@test "so it does in a reversed test, and in a negated one if most rows have it" {
+	add '{"s":"I","msg":"Connection accepted"}' '{"s":"I","msg":"Connection ended"}' '{"s":"I","msg":"Slow query"}'
+	gives 1 t "SELECT count(*) FROM log WHERE 'Slow query' = msg"
+	for test in "<> 'Slow query'" "!= 'Slow query'" "NOT IN ('Slow query', 'x')" "NOT LIKE 'Slow%'" "NOT ILIKE 'slow%'"; do
+		gives 2 t "SELECT count(*) FROM log WHERE msg $test"
+	done
+	gives 3 t "SELECT count(*) FROM log WHERE msg LIKE '%\"I\"%'"
 }
 
 @test "a logger's msg may equal a text that begins with no letter" {
