@@ -66,7 +66,7 @@ class History:
     def restore(self, checkpoint: Checkpoint) -> bool:
         saved = self.checkpoints.load(checkpoint, self.symbol) if self.checkpoints else None
         if saved:
-            self.book.restore(saved[self.symbol] | {"resets": self.book.resets + 1})
+            self.book.restore(saved[self.symbol] | {"resets": self.book.resets + 1}, self.recording.venue)
         return saved is not None
 
     def bridge(self, event: Event) -> None:
