@@ -30,6 +30,12 @@ def may_be_taken_for_the_first_file(feed, stored, sent):
     return sent.start > 0 and len(times_of(feed[:stored])) == 1 and feed[:common] == feed[sent.start : sent.start + common]
 
 
+def may_be_taken_for_the_last_row(feed, stored, sent):
+    """The input begins with a new row that equals the log's last, and the log's rows all have times of their own."""
+    recent = feed[max(stored - 1000, 0) : stored]
+    return sent.start == stored and len(times_of(recent)) == len(recent) > 1 and feed[stored] == recent[-1]
+
+
 def check_times(rows, times_us):
     if times_us != sorted(times_us):
         raise Wrong("the times fall")
@@ -54,4 +60,6 @@ def judge(feed, stored, sent, log, is_finished):
         raise Undecidable("stored again")
     if may_be_taken_for_the_first_file(feed, stored, sent) and is_result(feed[:stored] + feed[sent.start + stored : sent.stop]):
         raise Undecidable("taken for the first file")
+    if may_be_taken_for_the_last_row(feed, stored, sent) and is_result(feed[:stored] + feed[stored + 1 : sent.stop]):
+        raise Undecidable("taken for the last row")
     raise Wrong(f"the log had {stored} rows, the run got lines {sent.start + 1} to {sent.stop}, and the log now has {len(log)}")

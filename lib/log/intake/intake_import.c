@@ -144,7 +144,7 @@ int sc_intake_release_import(struct sc_intake *in, bool is_last, bool is_full)
 			   .in_order = in->o->in_order,
 			   .has_cursor = in->is_paced },
 		.first_line = im->first_line,
-		.next_hash = im->next_hash,
+		.next_hashes = im->next_hashes,
 		.log_us = im->log_us,
 		.may_repeat = im->may_repeat,
 		.cannot_wait = !in->is_paced && (is_last || is_full),

@@ -14,3 +14,10 @@ imports() { # FIRST-LAST
 
 # bats test_tags=release
 @test "so it is with 15 more seeds" { imports 11-25; }
+
+changes() { python3 -B "$SC_TESTS/imports/changes.py" "$1"; } # FIRST-LAST
+
+@test "inputs that change between runs lose no row" { changes 1-4; }
+
+# bats test_tags=release
+@test "nor do they with 96 more seeds" { changes 5-100; }
