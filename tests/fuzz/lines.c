@@ -29,7 +29,8 @@ static void decode(struct sc_span message)
 	if (sc_lines_decode(&decoder, message, &lines, NULL) == 0) {
 		uint64_t first = sc_line_offset(lines);
 
-		if (lines.len > SC_LINES_MAX || lines.data[lines.len - 1] != '\n')
+		if (lines.len > (sc_lines_are_timed(message) ? 5 : 1) * SC_LINES_MAX ||
+		    lines.data[lines.len - 1] != '\n')
 			abort();
 		check_run(sc_lines_consecutive(lines, first, UINT64_MAX - first));
 	}
@@ -45,7 +46,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		return 0;
 	decode(sc_span((const char *)data, size));
 	memcpy(message + SC_ENVELOPE_BYTES, data, size);
-	for (int kind = SC_ENVELOPE_LINES; kind <= SC_ENVELOPE_ZSTD; kind++) {
+	for (int kind = SC_ENVELOPE_LINES; kind <= SC_ENVELOPE_TIMED_ZSTD; kind++) {
 		sc_envelope_finish(message, len, kind);
 		decode(sc_span(message, len));
 	}

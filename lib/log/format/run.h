@@ -20,7 +20,10 @@ struct sc_run {
 	uint64_t first, last;    /* offsets of the first and last line */
 	uint64_t rows;
 	int64_t appended_us;     /* of all of them */
-	bool compressed;         /* only on request: `lines` is a zstd frame of them, from any commits */
+	/* Only on request: `lines` is a zstd frame of them, from any commits, and then their table. */
+	bool compressed;
+	uint32_t table;          /* its length (log/format/segment_table.h) */
+	int64_t first_us;        /* the time of the first row; appended_us is the last one's */
 };
 
 /* Drop the rows below OFFSET; those from END on. If none is left, only rows = 0 is meaningful. */

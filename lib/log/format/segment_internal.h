@@ -17,7 +17,7 @@
 #include "base/endian.h"
 #include "base/jsonw.h"
 #include "log/format/ahead.h"
-#include "log/format/segment.h"
+#include "log/format/segment_table.h"
 
 #define SC_SKIP_HEAD 8                  /* u32 magic, u32 size of what follows */
 #define SC_MAGIC_ZSTD 0xFD2FB528u
@@ -39,22 +39,16 @@ static inline bool sc_segment_frame_fits(uint64_t size, uint64_t rows)
 	return rows && size / 6 >= rows && size <= (rows == 1 ? SC_MESSAGE_MAX + 64u : SC_SEGMENT_FRAME);
 }
 
-/* segment_table.c: the commits of a frame: how many rows each has in it, and when they were
- * appended */
-struct sc_segment_commit {
-	uint64_t first, last;     /* filled by who reads the lines */
-	int64_t appended_us;
-	uint32_t rows;
-	uint32_t end;             /* where its last line ends among the frame's */
-};
+/* segment_table.c */
 /* Plain form of the table, appended to OUT. */
 int sc_segment_table_put(const struct sc_segment_commit *commits, size_t count,
 		struct sc_bytes *out);
-/* How long the plain form can be. */
-size_t sc_segment_table_max(uint64_t rows);
 /* Into COMMITS, room for frame->rows: how many, or 0: it is not the table of such a frame. */
 size_t sc_segment_table_get(struct sc_span plain, const struct sc_segment_frame *frame,
 			    struct sc_segment_commit *commits);
+
+/* DATA is exactly one zstd frame of SIZE bytes; unpacked into OUT. 1, 0 or SC_E_NOMEM */
+int sc_segment_unpack(struct ZSTD_DCtx_s *dctx, struct sc_span data, size_t size, struct sc_bytes *out);
 
 /* segment_stats.c: least and greatest value and number of nulls of each column */
 struct sc_segment_stats;

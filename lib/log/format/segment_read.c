@@ -182,19 +182,22 @@ int sc_segment_next_compressed(struct sc_segment *s, struct sc_run *ret_run, str
 	const char *data = NULL;
 	int rc;
 
-	if (index == s->info.frames || s->offset > f->first || f->size > SC_SEGMENT_FRAME)
+	if (index == s->info.frames || s->offset > f->first || f->size > SC_SEGMENT_FRAME ||
+	    (size_t)f->packed + f->table > SC_SEGMENT_FRAME)
 		return sc_segment_next(s, 0, ret_run, err);
 	rc = sc_segment_read_frame(s, index, &data, err);
 	if (rc == 0)
 		rc = sc_segment_check_frame(s, index, data, err);
 	if (rc < 0)
 		return rc;
-	*ret_run = (struct sc_run){ .lines = sc_span(data, f->packed),
+	*ret_run = (struct sc_run){ .lines = sc_span(data, (size_t)f->packed + f->table),
 				    .first = f->first,
 				    .last = f->last,
 				    .rows = f->rows,
 				    .appended_us = f->last_us,
-				    .compressed = true };
+				    .compressed = true,
+				    .table = f->table,
+				    .first_us = f->first_us };
 	sc_segment_seek(s, f->last + 1);
 	return 1;
 }

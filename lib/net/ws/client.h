@@ -222,6 +222,8 @@ void sc_client_credit(struct sc_client *client, enum sc_outcome outcome);
 void sc_client_proved(struct sc_client *client);
 /* The peer may have nothing to send: reaching silence_ms restarts the backoff, as progress does. */
 void sc_client_expect_silence(struct sc_client *client);
+/* Later connections do without `product`. */
+void sc_client_offer_no_blocks(struct sc_client *client);
 /* The peer has sent a block. If `product` offered them, this connection gets sc_ws_expect_blocks. */
 void sc_client_expect_blocks(struct sc_client *client);
 /* Drop the connection with the outcome that it was credited, however long it lasted. */

@@ -74,6 +74,82 @@ agree() { # ARGUMENT...
 	agree --from 1 --max-message 100k
 }
 
+# Rows of the same kind with times, of which about every second is new.
+add_timed() {
+	rows "$@" | awk -F, -v t=$((4000 * $2)) '{ t += (NR % 7 > 2) * (NR % 1000); printf "%s,17040672%08d%s\n", $1, t, substr($0, length($1) + 1) }' |
+		sc-log append -q --mirror --sparse t
+}
+
+@test "so they do with times, from the archive, segments and journals" {
+	sc-log create t
+	mkdir nas
+	add_timed 1 1 8000
+	sc-seal -q --force t --archive nas
+	sc-log trim t --before 7000
+	add_timed 1 8001 10000
+	sc-seal -q --force t
+	add_timed 1 10001 13000
+	serve server t
+	agree --from 1 --retry 0 -c cursor
+	agree --from 1 --retry 0 --times -c cursor
+	[[ $(wc -L <blocks) -gt 300000 ]]
+	prints <(sc-log read -q t --times | cut -d, -f1,2) eval 'grep "^.[0-9]*,1704" blocks | cut -d, -f1,2'
+	agree --from 2500 --to 11000 --times
+	agree --from 1 --times --where '.n == 3' --count 700
+	agree --from 1 --times --raw
+	agree --from 1 --times --filter .n
+	agree --from 1 --unique .n
+	agree --from 1 --times --until @1704067201.5
+	agree --from 1 --until now
+	agree --since @1704067201 --times
+}
+
+@test "a forked archive's rows end where the log's begin" {
+	mkdir nas
+	seq 3000 | sc-log append -q --create t
+	sc-log backup -q t other/t
+	seq 5001 8000 | sc-log append -q other/t
+	sc-seal -q --force other/t --archive nas
+	seq 3001 6000 | sc-log append -q t
+	sc-log trim t --before 2000
+	serve server t --archive nas
+	agree --from 1 --retry 0 --times
+	prints <(seq 6000) sc-sub "$url/t" --from 1 --until-end --payload --retry 0
+}
+
+@test "a damaged frame of the archive is not delivered" {
+	local segment
+
+	mkdir nas
+	seq 100000 | sc-log append -q --create t
+	sc-seal -q --force t --archive nas
+	sc-log trim t --before 100000
+	segment=$(find nas -name '*.zst')
+	printf 'damage' | dd of="$segment" bs=1 seek=$(($(wc -c <"$segment") * 2 / 3)) conv=notrunc status=none
+	serve server t
+	agree --from 1 --retry 0 --times
+	run -1 grep 'status 0' blocks
+}
+
+@test "archived rows cost the bytes of local ones, and times add little" {
+	local before cost=()
+
+	mkdir nas
+	seq 200000 | awk '{ printf "[%d,%.0f,{\"price\":%d,\"id\":%d}]\n", $1, 1704067200e6 + int($1 / 10) * 1000, $1 * 7919 % 10007, $1 }' |
+		sc-log append -q --create --mirror t
+	sc-seal -q --force t --archive nas
+	serve server t
+	for options in '' --times '' --times; do
+		((${#cost[@]} != 2)) || sc-log trim t --before 200000
+		before=$(stream .bytes_out)
+		# shellcheck disable=SC2086 # an option or none
+		prints <(sc-log read t $options) sc-sub "$url/t" --from 1 --until-end $options
+		cost+=($(($(stream .bytes_out) - before)))
+	done
+	((cost[1] * 10 <= cost[0] * 13 && cost[3] * 10 <= cost[2] * 13))
+	((cost[2] <= cost[0] + 3 * 256 * 1024)) # it reads ahead before it knows the client
+}
+
 @test "a condition that fails inside a block stops at that row" {
 	{ seq 3000 && echo '"x"' && seq 3000; } | sed 's/.*/{"n":&}/' | sc-log append -q --create t
 	serve server t
@@ -82,7 +158,7 @@ agree() { # ARGUMENT...
 	sc-sub "$url/t" --from 1 --where '.n - 1 > 0' --json 2>&1 >/dev/null | jq -e '.offset == 3001 and .undelivered == 1'
 }
 
-@test "a protocol with times has blocks too, unless the subscriber needs the times" {
+@test "a protocol with times has blocks too" {
 	fill 1 --wire 5
 	agree --from 1 --payload
 	[[ $(wc -L <blocks) -gt 300000 ]]

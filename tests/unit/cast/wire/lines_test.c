@@ -42,6 +42,45 @@ TEST(lines_have_the_bytes_of_frames)
 	sc_lines_done(&decoder);
 }
 
+/* Two rows of one time, and one that is 200 us later. The table claims ROWS for the first. */
+static struct sc_span timed_block(const char *rows, uint32_t first_rows)
+{
+	const struct sc_segment_commit commits[] = { { .rows = first_rows, .appended_us = 1000 },
+						     { .rows = 1, .appended_us = 1200 } };
+	struct sc_bytes body = { .max = sizeof(text) };
+	struct sc_run run = { .rows = first_rows + 1, .first_us = 1000, .appended_us = 1200 };
+	char trailer[SC_LINES_TRAILER];
+	struct sc_span made;
+
+	CHECK(sc_bytes_puts(&body, rows) == 0 && sc_segment_table_write(commits, 2, &body) == 0);
+	run.table = (uint32_t)(body.len - strlen(rows));
+	sc_lines_put_trailer(trailer, &run);
+	CHECK(sc_bytes_put(&body, trailer, sizeof(trailer)) == 0);
+	made = block(SC_ENVELOPE_TIMED_LINES, sc_bytes_span(&body));
+	sc_bytes_done(&body);
+	return made;
+}
+
+TEST(times_go_into_the_lines_and_must_match_them)
+{
+	const char *const rows = "[1,true]\n[2,\"\\ud800\"]\n[5,0]\n";
+	struct sc_span data;
+
+	CHECK_OK(decode(timed_block(rows, 2)), &err);
+	CHECK_SPAN(lines, "[1,1000,true]\n[2,1000,\"\\ufffd\"]\n[5,1200,0]\n");
+	CHECK_INT(decode(timed_block(rows, 1)), SC_E_PROTOCOL);
+	CHECK_INT(decode(timed_block(rows, 3)), SC_E_PROTOCOL);
+	CHECK_INT(decode(timed_block("[1,1]\n[2,]\n[3,333]\n", 2)), SC_E_PROTOCOL);
+	data = timed_block(rows, 2);
+	for (size_t bit = 8 * (SC_ENVELOPE_BYTES + strlen(rows)); bit < 8 * data.len; bit++) {
+		message[bit / 8] = (char)(message[bit / 8] ^ 1 << bit % 8);
+		sc_envelope_finish(message, data.len, SC_ENVELOPE_TIMED_LINES);
+		CHECK_INT(decode(data), SC_E_PROTOCOL);
+		data = timed_block(rows, 2);
+	}
+	sc_lines_done(&decoder);
+}
+
 TEST(any_changed_bit_or_missing_byte_is_an_error)
 {
 	struct sc_span data = block(SC_ENVELOPE_LINES, SC_SPAN("[1,true]\n[2,false]\n"));
