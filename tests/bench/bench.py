@@ -52,6 +52,7 @@ from streams import bench_streams
 from subscribers import bench_idle, bench_reconnect, bench_sub
 from s3_crowd import bench_s3_crowd
 from s3_query import bench_s3_query
+from replays import bench_replays
 from s3_replay import bench_s3_replay
 from tables import bench_fields, bench_infer, bench_rewrite, bench_table
 from transfer import bench_transfer
@@ -583,6 +584,7 @@ BENCHES = {"fanout": bench_fanout, "lagging": bench_lagging, "bulk": bench_bulk,
            "s3_query": lambda b: bench_s3_query(b, record),
            "sql_pipe": lambda b: bench_sql_pipe(b, record),
            "s3_replay": lambda b: bench_s3_replay(b, record, missing),
+           "replays": lambda b: bench_replays(b, record),
            "s3_crowd": lambda b: bench_s3_crowd(b, record),
            "archive_age": lambda b: bench_archive_age(b, record),
            "durable": lambda b: bench_durable(b, record, missing),
@@ -607,7 +609,7 @@ BENCHES = {"fanout": bench_fanout, "lagging": bench_lagging, "bulk": bench_bulk,
            "feed_latency": lambda b: bench_feed_latency(b, record, missing),
            "arrow": lambda b: bench_arrow(b, record, missing),
            **pipeline_benches(record, missing)}
-DEFAULT_GROUPS = ("capture", "split", "standby", "append", "bulk", "cursor", "durable", "transfer", "options", "raw",
+DEFAULT_GROUPS = ("capture", "split", "standby", "append", "bulk", "cursor", "durable", "transfer", "replays", "options", "raw",
                   "search", "everyday", "s3_replay", "s3_crowd", "fill", "outages", "channels", "questions", "streams", "feed_latency",
                   "reconnect")
 

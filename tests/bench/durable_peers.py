@@ -107,6 +107,10 @@ class Stream(ABC):
     def replay(self) -> float:
         """Rows a second to one subscriber."""
 
+    def replay_with_times(self) -> float:
+        """The peers deliver each row's time anyway."""
+        return self.replay()
+
     @abstractmethod
     def close(self) -> None:
         """Delete the stream."""
@@ -266,6 +270,9 @@ class Sc(ScMinimal):
 
     def replay(self) -> float:
         return self.replay_rows / wall_seconds(self.subscriber(self.replay_rows))
+
+    def replay_with_times(self) -> float:
+        return self.replay_rows / wall_seconds([*self.subscriber(self.replay_rows), "--times"])
 
 
 class Redis(Served):

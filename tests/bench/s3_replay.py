@@ -37,9 +37,9 @@ def make_archive(b: Any, bucket: Path, name: str) -> None:
     shutil.rmtree(log)
 
 
-def start_server(b: Any, bucket: Path) -> tuple[Any, dict[str, str]]:
+def start_server(b: Any, bucket: Path, delay_ms: int = DELAY_MS) -> tuple[Any, dict[str, str]]:
     """The process, and an environment that names it for sc and rclone."""
-    server = b.spawn([sys.executable, Path(__file__).with_name("slow_s3.py"), bucket, str(DELAY_MS)], stdout=subprocess.PIPE)
+    server = b.spawn([sys.executable, Path(__file__).with_name("slow_s3.py"), bucket, str(delay_ms)], stdout=subprocess.PIPE)
     endpoint = f"http://127.0.0.1:{int(server.stdout.readline())}"
     return server, {
         "PATH": os.environ["PATH"],
