@@ -676,6 +676,15 @@ static int recover(const struct sc_capture_options *c, const char *path, struct 
 	return report_losses(&r, c->store.path, rc, err);
 }
 
+/* The command of feeds/file.options would fail, and be tried again for ever. */
+static bool lacks_file(const struct sc_capture_options *c)
+{
+	const char *file = getenv("FILE");
+
+	return c->source_command && strstr(c->source_command, "follow-file \"${FILE:?") &&
+	       !(file && *file);
+}
+
 /* With --log nothing is printed, so a terminal gets a progress line and a total. */
 static int capture(const struct sc_capture_options *c, const struct sc_common *common,
 		   struct sc_capture_result *r, struct sc_err *err)
@@ -683,6 +692,12 @@ static int capture(const struct sc_capture_options *c, const struct sc_common *c
 	uint64_t stored;
 	int rc;
 
+	if (lacks_file(c)) {
+		sc_err_set(err, SC_E_CONFIG, "cannot follow a log file",
+			   "the variable FILE is not set");
+		return sc_err_next(
+			err, "put its name before the command, as in FILE=app.log sc-capture ...");
+	}
 	if (c->store.path && !isatty(c->events.fd))
 		sc_meter_begin("starting", common);
 	rc = sc_capture_run(c, r, err);

@@ -41,7 +41,8 @@ static int check_start(struct sc_history *history, uint64_t from, struct sc_err 
 	return sc_err_next(err, "specify a lower --from, or verify the log");
 }
 
-int verify_archive(const struct verify_opts *o, const char *place, struct sc_err *err)
+int verify_archive(const struct verify_opts *o, const char *place, bool is_named,
+		   struct sc_err *err)
 {
 	const struct sc_selection rows = {
 		.range = { .from = o->from,
@@ -65,7 +66,8 @@ int verify_archive(const struct verify_opts *o, const char *place, struct sc_err
 		sc_meter_end();
 	}
 	if (rc >= 0)
-		sc_log_proof_write(stdout, &proof, o->common.json, false);
+		sc_log_proof_write(stdout, is_named ? place : nullptr, &proof, o->common.json,
+				   false);
 	sc_history_close(history);
 	return rc;
 }

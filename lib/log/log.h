@@ -292,7 +292,8 @@ struct sc_log_proof {
 int sc_log_verify(const char *path, uint64_t from, uint64_t to, struct sc_log_proof *ret_proof,
 		struct sc_err *err);
 /* One line, as text or JSON; only the JSON has the count of orphans, and only with ORPHANS. */
-void sc_log_proof_write(FILE *out, const struct sc_log_proof *p, bool json, bool orphans);
+/* NAME is NULL unless there are several logs. */
+void sc_log_proof_write(FILE *out, const char *name, const struct sc_log_proof *p, bool json, bool orphans);
 /*
  * Throw the index away and rebuild it from the files. Rows that are missing there are given up,
  * but no offset is used twice. 1: there are such.

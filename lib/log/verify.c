@@ -552,17 +552,21 @@ int sc_log_verify_cached(const char *path, uint64_t from, uint64_t to,
 	return prove_alone(path, from, to, CACHED, ret_proof, err);
 }
 
-void sc_log_proof_write(FILE *out, const struct sc_log_proof *p, bool json, bool orphans)
+void sc_log_proof_write(FILE *out, const char *name, const struct sc_log_proof *p, bool json,
+			bool orphans)
 {
 	struct sc_jsonw w = sc_jsonw_file(out);
 
 	if (!json) {
-		fprintf(out, "%s %llu-%llu %llu rows %llu bytes\n", p->hash,
+		fprintf(out, "%s %llu-%llu %llu rows %llu bytes%s%s\n", p->hash,
 			(unsigned long long)p->first, (unsigned long long)p->last,
-			(unsigned long long)p->rows, (unsigned long long)p->bytes);
+			(unsigned long long)p->rows, (unsigned long long)p->bytes, name ? " " : "",
+			name ? name : "");
 		return;
 	}
 	sc_jsonw_object(&w, NULL);
+	if (name)
+		sc_jsonw_str(&w, "name", name);
 	sc_jsonw_str(&w, "hash", p->hash);
 	sc_jsonw_u64(&w, "rows", p->rows);
 	sc_jsonw_u64(&w, "bytes", p->bytes);

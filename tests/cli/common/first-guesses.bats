@@ -38,7 +38,7 @@ count_as_advised() { # FILES
 		[[ $($reader '.p + 1e15' | wc -l) -eq 2 ]]
 	done
 	run -65 sc-log read m --where 'test("error")'
-	for advised in '.p > 100' '.text | test("error")'; do
+	for advised in '.p > 100' '.. | strings | test("error")'; do
 		[[ $output == *"'$advised'"*'put ?'* ]]
 		[[ $(sc-log read m --where "$advised") == '[1,{"p":101,"text":"error"}]' ]]
 	done
@@ -214,4 +214,35 @@ count_as_advised() { # FILES
 		run -65 sc-sql mixed.jsonl.gz 'FROM log'
 		[[ $(count_as_advised mixed.jsonl.gz) == '{"n":1}' ]]
 	done
+}
+
+@test "sc finds its own options files, but the user's file wins" {
+	echo boom >error.log
+	FILE=error.log sc-capture -q --options-file feeds/file.options --log errors -n 1
+	[[ $(sc-log read errors --raw) == boom ]]
+	run -78 env -u FILE sc-capture --options-file feeds/file.options --log other
+	[[ $output == *'FILE=app.log'* && ! -e other ]]
+	run -66 sc-capture --options-file feeds/file.options --log other error.log
+	[[ $output == *'set FILE to its name'* ]]
+	run -66 sc-capture --options-file file.options
+	run -66 sc-capture --options-file feeds/missing.options
+	mkdir feeds
+	echo "--source-cmd 'echo 7'" >feeds/file.options
+	[[ $(sc-capture -q --options-file feeds/file.options -n 1) == 7 ]]
+}
+
+@test "a failed command, a limit of forever and an overridden start name the way out" {
+	seq 3 | sc-log append -q --create numbers
+	run -1 sc-log read numbers --exec false
+	[[ $output == *'add --exec-skip FILE' ]]
+	run sc-log read numbers --exec 'grep -v 2' --exec-skip aside
+	[[ $(<aside) == *'[2,2]'* ]]
+	run -64 sc-seal numbers --keep-local forever
+	[[ $output == *'sc-log migrate LOG --keep-local forever' ]]
+	sc-log migrate -q numbers --keep-local forever
+	sc-log read numbers --cursor position
+	run -0 sc-log read numbers --cursor position --since 1d
+	[[ $output == *'remove that file to rewind' ]]
+	rm position
+	[[ $(sc-log read numbers --cursor position --since 1d | wc -l) == 3 ]]
 }

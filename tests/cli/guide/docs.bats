@@ -277,3 +277,10 @@ offered() {
 		grep -q '^\.Xr sc-s3 7' "$SC_ROOT/man/$page.1"
 	done
 }
+
+@test "the README's first four commands work" {
+	sed -n '/^```sh$/,/^```$/ { /^```$/q; /^```/!p }' "$SC_ROOT/README.md" >first.sh
+	[[ $(wc -l <first.sh) == 4 && $(sh -e first.sh | xargs) == '[4,4] [5,5]' ]]
+	prints seen sc-log read nas/numbers
+	[[ $(wc -l <seen) == 5 ]]
+}

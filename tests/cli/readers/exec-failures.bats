@@ -51,7 +51,7 @@ picky='in=$(cat); case $in in *5*) exit 3 ;; esac; echo "$in" >>good'
 	run -1 "$@" --after 3 --exec-rows 3 --exec false
 	[[ $output == *'offsets 4 to 6 are not finished; the cursor is already at 5, so continue with --after 3' && $(<c) == 5 ]]
 	run -1 "$@" --after 1 --exec 'test $SC_OFFSET != 7'
-	[[ $output == *'offset 7 is not finished and is retried at the next start' && $(<c) == 6 ]]
+	[[ $output == *'offset 7 is not finished and is retried at the next start; '* && $(<c) == 6 ]]
 }
 
 @test "rows that were set aside are reported even with --quiet, and can be replayed" {

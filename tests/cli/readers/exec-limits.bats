@@ -64,7 +64,7 @@ teardown() {
 	run -1 sc-log read t --exec false --name job
 	[[ $output == *'--name does not make the next run resume'*'with --cursor, the next start would retry'* ]]
 	run -1 sc-log read t --exec false -c c
-	[[ $output == *'is retried at the next start' ]]
+	[[ $output == *'is retried at the next start; '* ]]
 }
 
 @test "a cursor that is a symbolic link advances its target, under one lock" {

@@ -71,7 +71,7 @@ only() { sc-log info --json data/b | jq -c .archive.only; }
 }
 
 @test "other subcommands name a log in the directory" {
-	for verb in read verify retire append; do
+	for verb in retire append; do
 		run -66 sc-log "$verb" data </dev/null
 		[[ $output == *'a directory of logs'*'such as data/a' ]]
 	done

@@ -52,7 +52,7 @@ facts() { sc-log info --json "$1" | jq -c '{name, stream_id, first, last, next, 
 	mkdir ar
 	sc-seal t --archive ar --force
 	cp -r ar before
-	for command in read 'append --create' reindex 'trim --before 2' retire; do
+	for command in 'append --create' reindex 'trim --before 2' retire; do
 		# shellcheck disable=SC2086 # a subcommand with its options
 		run ! sc-log $command ar/t <<<1
 		[[ $output == *'it is an archive, not a log'*'sc-catchup ar/t' ]]

@@ -233,13 +233,13 @@ usage() {
 	ten
 	run -1 --separate-stderr sc-sub "$url" --cursor c --offset earliest --until-end --exec 'read -r l; echo "$SC_FIRST_OFFSET-$SC_OFFSET $l"; test $SC_OFFSET != 3'
 	[[ $output == $'1-1 [1,1]\n2-2 [2,2]\n3-3 [3,3]' && $(<c) == 2 ]]
-	[[ ${stderr_lines[-1]} == *": it ended with status 1; offset 3 is not finished and is retried at the next start" ]]
+	[[ ${stderr_lines[-1]} == *": it ended with status 1; offset 3 is not finished and is retried at the next start; "* ]]
 	run -0 sc-sub "$url" --cursor c --to 4 --exec cat
 	[[ $output == $'[3,3]\n[4,4]' && $(<c) == 4 ]]
 	run -0 sc-sub "$url" --cursor c --to 6 --exec true # a command need not read
 	[[ $(<c) == 6 ]]
 	run -1 --separate-stderr sc-sub "$url" --cursor c --until-end --exec 'kill -9 $$'
-	[[ ${stderr_lines[-1]} == *": it was ended by signal 9; offset 7 is not finished and is retried at the next start" && $(<c) == 6 ]]
+	[[ ${stderr_lines[-1]} == *": it was ended by signal 9; offset 7 is not finished and is retried at the next start; "* && $(<c) == 6 ]]
 }
 
 # bats test_tags=asan:release
