@@ -11,6 +11,8 @@
 #ifndef SC_PIPE_LOCAL_H
 #define SC_PIPE_LOCAL_H
 
+#include <stdio.h>
+
 #include "cli/meter.h"
 #include "history/source.h"
 #include "log/report/status.h"
@@ -50,6 +52,6 @@ int sc_local_report_outages(struct sc_local *local, int rc, struct sc_err *err);
 /* RC is the result so far. Returns that of the program. */
 int sc_local_close(struct sc_local *local, int rc, struct sc_err *err);
 /* For SC_COPY_IDENTIFY, in place of all that comes between opening the source and sc_local_close. */
-int sc_local_identify(struct sc_local *l, struct sc_err *err);
+int sc_local_identify(struct sc_local *l, FILE *out, struct sc_err *err);
 
 #endif

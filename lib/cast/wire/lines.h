@@ -33,7 +33,8 @@ bool sc_lines_are_compressed(struct sc_span message);
 
 /*
  * The lines of the block MESSAGE, with the bytes that single frames would have had. They are
- * [offset,time,msg] if it has times, and the last one ends with LF. They borrow from MESSAGE, or from the decoder until its next use.
+ * [offset,time,msg] if it has times, and the last one ends with LF.
+ * They borrow from MESSAGE, or from the decoder until its next use.
  */
 int sc_lines_decode(struct sc_lines_decoder *decoder, struct sc_span message, struct sc_span *ret_lines,
 		    struct sc_err *err);
