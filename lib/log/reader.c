@@ -391,6 +391,16 @@ static int pass_damage(struct sc_reader *reader, struct sc_err *err)
 }
 
 /* reader->rest becomes the next block's or frame's. 1, or 0: what is open is read to its end. */
+/* A frame's own table lacks a correction of its times. */
+static bool may_stay_compressed(const struct sc_reader *reader, const struct sc_segment *segment)
+{
+	const struct sc_segment_frame *f = reader->compressed
+						   ? sc_segment_frame_of(segment, reader->offset)
+						   : nullptr;
+
+	return f && sc_log_time(reader->log, f->first, f->last_us) == f->last_us;
+}
+
 static int next_here(struct sc_reader *reader, struct sc_err *err)
 {
 	struct sc_block block;
@@ -400,9 +410,10 @@ static int next_here(struct sc_reader *reader, struct sc_err *err)
 	if (reader->tier) {
 		struct sc_segment *segment = reader->tier->segment;
 
-		rc = reader->compressed ? sc_segment_next_compressed(segment, &reader->rest, err)
-					: sc_segment_next_or_skip(segment, reader->skip, 0,
-								  &reader->rest, err);
+		rc = may_stay_compressed(reader, segment)
+			     ? sc_segment_next_compressed(segment, &reader->rest, err)
+			     : sc_segment_next_or_skip(segment, reader->skip, 0, &reader->rest,
+						       err);
 		if (rc == 0)
 			leave_tier(reader);
 		return sc_hole_advise_repair(reader->log, rc, err);

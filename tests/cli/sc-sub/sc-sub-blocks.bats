@@ -104,6 +104,20 @@ add_timed() {
 	agree --since @1704067201 --times
 }
 
+@test "corrected times are those of the log, from a segment and from the archive" {
+	mkdir nas
+	seq 60000 | awk -v now="$EPOCHSECONDS" '{ printf "[%d,%d000000,%d]\n", $1, now + ($1 > 20000 ? 1800 : -60), $1 }' |
+		sc-log append -q --create --mirror t
+	sc-seal -q --force t --archive nas
+	sc-log migrate -q t --fix-times
+	sc-seal -q t
+	sc-log read t --times >want
+	serve server t
+	prints want sc-sub "$url/t" --from 1 --until-end --times --retry 0
+	sc-log trim t --before 60000
+	prints want sc-sub "$url/t" --from 1 --until-end --times --retry 0
+}
+
 @test "a forked archive's rows end where the log's begin" {
 	mkdir nas
 	seq 3000 | sc-log append -q --create t
