@@ -49,6 +49,8 @@ void sc_intake_note_time(struct sc_intake *in, uint64_t line, int64_t own_us)
 		im->first_line = line;
 		in->latest_us = im->may_repeat ? 0 : im->log_us;
 	}
+	if (own_us)
+		im->trail.previous_us = own_us;
 	if (own_us || !in->o->in_order)
 		sc_dating_count(&im->dating, own_us, in->latest_us);
 	in->latest_us = MAX(in->latest_us, own_us);

@@ -96,6 +96,12 @@ has_rows() { [[ $(sc-log info --json "$1" | jq .rows) == "$2" ]]; }
 	done
 }
 
+@test "and so is a single row that is only alike" {
+	{ day 1 '"2.9"' && day 2 '"3.1"'; } | import t
+	day 2 '"3.10"' | import t
+	has_rows t 3
+}
+
 @test "an unsorted poll is stored" {
 	{ rows 50 50 && rows 1 49; } | import t
 	{ rows 50 50 && rows 1 49; } | timed | sc-log append -q --create --mirror m
@@ -127,6 +133,14 @@ has_times() { prints <(seq -f %.0f000000 "${@:2}") eval "sc-log read --times $1 
 	local_times 1730606400 20 1730609980 | import begins
 	run -65 import begins < <(local_times 1730610000 20 1730624380)
 	run -65 import once < <(local_times 1730606400 20 1730610600 && local_times 1730617200 20 1730624380)
+}
+
+@test "an offset settles the repeated hour, and --skip-bad sets no later day aside" {
+	export TZ=America/New_York
+	printf '{"t":"2024-11-03 %s"}\n' '00:10:00 local' 01:30:00-04:00 '09:00:00 local' | import offset
+	has_rows offset 3
+	run -1 import --skip-bad bad gap < <(local_times 1730606400 60 1730611200 && local_times 1730611560 60 1730703600)
+	(($(wc -l <bad) <= 120))
 }
 
 # bats test_tags=release

@@ -74,6 +74,7 @@ END
 @test "so it does in a reversed test, and in a negated one if most rows have it" {
 	add '{"s":"I","msg":"Connection accepted"}' '{"s":"I","msg":"Connection ended"}' '{"s":"I","msg":"Slow query"}'
 	gives 1 t "SELECT count(*) FROM log WHERE 'Slow query' = msg"
+	gives 2 t "SELECT count(*) FROM log WHERE 'Slow query' <> msg"
 	for test in "<> 'Slow query'" "!= 'Slow query'" "NOT IN ('Slow query', 'x')" "NOT LIKE 'Slow%'" "NOT ILIKE 'slow%'"; do
 		gives 2 t "SELECT count(*) FROM log WHERE msg $test"
 	done
