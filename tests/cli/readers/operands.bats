@@ -78,6 +78,12 @@ gives() {
 		# shellcheck disable=SC2086 # a program and its subcommand
 		run -66 $reader data
 	done
+	mv data/more/c data/a/c
+	mv nas/b nas/a/b
+	for command in 'sc-log read data' 'sc-log verify data' 'sc-catchup nas' 'sc-log verify nas'; do
+		# shellcheck disable=SC2086 # several words
+		run -66 $command
+	done
 }
 
 @test "verify, info and check continue after a failure" {

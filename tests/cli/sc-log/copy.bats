@@ -108,6 +108,7 @@ teardown() { sc_teardown; }
 	mkdir logs
 	ln -s ../a logs/a
 	run -64 copy a
+	run -64 copy a a b
 	run -64 copy a b --payload
 	run -64 copy a b --wher .n
 	run -64 copy a b --start 2 --last 1
