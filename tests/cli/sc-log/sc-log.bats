@@ -566,8 +566,8 @@ hole() {
 	sc-log read t --archive "file://$PWD/shelf" --from "$first" >got
 	same <(sed -n "$first,2100p" all; tail -n 2 follow.out) got
 	run -64 --separate-stderr sc-log read t --archive s3:shelf
-	run -64 --separate-stderr sc-log read "file://$PWD/away/t"
-	[[ $stderr == *"sc-catchup file://$PWD/away/t" ]]
+	run -0 --separate-stderr sc-log read "file://$PWD/away/t"
+	[[ ${lines[0]} == '[1,{"n":1}]' ]]
 }
 
 @test "help has two examples, and the statuses of --exec and of check" {

@@ -370,8 +370,7 @@ keeps_good_copy() {
 	sc-seal old/t --force --archive A
 	sc-seal t --archive A --take-over --ship
 	sc-log restore trial/t --archive A --copy
-	has_rows trial/t 3
-	sc-seal t --archive A --force
+	has_rows trial/t 6 # they were sealed instead
 	has_rows A/t 6
 }
 
