@@ -44,14 +44,14 @@ commands() {
 		read -ra operands < <("${words[@]}" --help | sed -n '1s/.*\[OPTION\]//p' | tr -d '[].')
 		for i in "${!operands[@]}"; do
 			case ${words[0]}:${operands[i]} in
-			sc-node:* | *URL | *ARCHIVE* | *:NAME | *:QUERY | *:PREFIX | *:OFFSET | *:GROUP | sc-streams:PATH) continue ;;
+			sc-node:* | *URL | *ARCHIVE* | *:FROM | *:NAME | *:QUERY | *:PREFIX | *:OFFSET | *:GROUP | sc-streams:PATH) continue ;;
 			esac
 			[[ ${words[*]} != 'sc-log check' ]] || continue # it has its own statuses
 			refuses_url "${words[@]}" "${operands[@]:0:i}" s3://bucket/t "${operands[@]:i+1}"
 			checked=$((checked + 1))
 		done
 	done < <(commands)
-	[[ $checked -ge 21 ]]
+	[[ $checked -ge 20 ]]
 }
 
 @test "the check of a URL is UNKNOWN, even if a directory is spelled like it" {

@@ -30,6 +30,8 @@ readers() {
 		sc-log verify              | * 4-9 6 rows *        | sc-log verify $t
 		sc-log verify              | * 1-6 6 rows *        | sc-log verify $m/archive/t
 		sc-log source              | 8                     | sc-log source $t upstream
+		sc-log copy                | ALL                   | sc-log copy -q $t copy && sc-log read copy
+		sc-log copy --archive      | ALL                   | sc-log copy -q $t copy --archive $m/archive && sc-log read copy
 		sc-log backup              | LOCAL                 | sc-log backup -q $t copy && sc-log read copy -A none
 		sc-log restore --backup    | LOCAL                 | cp -a $archive A && sc-log restore -q t --backup $t -A A && sc-log read t -A none
 		sc-log restore --backup    | 1 2 3                 | sc-log restore -q u --backup $m/logs/u && sc-log read -p u --to 3
