@@ -39,9 +39,9 @@ picky='in=$(cat); case $in in *5*) exit 3 ;; esac; echo "$in" >>good'
 	set -- sc-sub "$url/t" --until-end -c c
 	echo 8 >c
 	run -1 "$@" --after 1 --exec 'test $SC_OFFSET != 5'
-	[[ $output == *'offset 5 is not finished; the cursor is already at 8, so continue with --after 4' && $(<c) == 8 ]]
-	# shellcheck disable=SC2086
-	[[ $("$@" -q ${output##*continue with } --exec cat) == "$(sc-log read t --from 5)" ]]
+	[[ $output == *'offset 5 is not finished; the cursor is already at 8, so continue with --after 4; '* && $(<c) == 8 ]]
+	# shellcheck disable=SC2046
+	[[ $("$@" -q $(grep -oP 'continue with \K[^;]+' <<<"$output") --exec cat) == "$(sc-log read t --from 5)" ]]
 }
 
 @test "a cursor inside the failed batch needs the batch's first row, and one before it needs nothing" {
@@ -49,7 +49,7 @@ picky='in=$(cat); case $in in *5*) exit 3 ;; esac; echo "$in" >>good'
 	set -- sc-sub "$url/t" --until-end -c c
 	echo 5 >c
 	run -1 "$@" --after 3 --exec-rows 3 --exec false
-	[[ $output == *'offsets 4 to 6 are not finished; the cursor is already at 5, so continue with --after 3' && $(<c) == 5 ]]
+	[[ $output == *'offsets 4 to 6 are not finished; the cursor is already at 5, so continue with --after 3; '* && $(<c) == 5 ]]
 	run -1 "$@" --after 1 --exec 'test $SC_OFFSET != 7'
 	[[ $output == *'offset 7 is not finished and is retried at the next start; '* && $(<c) == 6 ]]
 }

@@ -248,7 +248,7 @@ while True:
 @test "a document of several lines is one row, once the advice is followed" {
 	feed http "$json"$'{ "now": 1, "aircraft": [\r\n  {"hex":"a"},\n\n  {"hex":"b"}\n] }\n'
 	run -76 capture
-	[[ $output == *--source-cmd*"--header 'Accept: application/json'" ]]
+	[[ $output == *'"Poll a URL"'*"--header 'Accept: application/json'" ]]
 	run -0 capture --header 'Accept: application/json' --exit-on-close 1000 --retry 0
 	[[ $output == '{ "now": 1, "aircraft": [{"hex":"a"},{"hex":"b"}] }' ]]
 	run -0 capture --header 'Accept: application/json' --count 1 --poll 5s

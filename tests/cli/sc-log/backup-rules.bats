@@ -255,7 +255,7 @@ spares_backup() {
 	sc-log backup t bk/t
 	sc-log restore bk/t --backup bk/t
 	sc-seal bk/t --force --archive A
-	sc-seal t --archive A --take-over
+	sc-seal t --archive A --take-over --ship none
 	run -79 sc-log trim t --before 6
 	[[ $output == *'rows 4 to 5 have not been compared with'*'sc-seal --force,'* ]]
 	sc-seal t --force

@@ -98,7 +98,7 @@ b_is_silent() { add 3000 '{"c":"a"}' '{"c":"b"}' && add 700 '{"c":"b"}' && add 1
 	says 'a longer --keep-local, or the check a shorter --max-age'
 	[[ $(silent) == '["b"]' ]]
 	run -2 check --max-age 4m
-	add 1 '{"c":"a"}'
+	add 1 '{"c":"a","again":true}'
 	run -2 check --max-unarchived 1ms
 	add 1 '{"c":"b"}'
 	run -0 check
