@@ -82,7 +82,7 @@ overlap() {
 # example TITLE: print the command after that line of sc-log(1), for a run that ends by itself.
 example() {
 	sed -n "/^$1/,/^\.Ed/p" "$SC_ROOT/man/sc-log.1" |
-		sed "1,/^\.Bd/d; /^\./d; s/\\\\e/\\\\/; s|ws://host:8765|${url-}|; s|/usr/share/sc|$SC_ROOT/examples|; s/ --follow//"
+		sed "1,/^\.Bd/d; /^\./d; s/\\\\e/\\\\/; s|ws://host:8765|${url-}|; s/ --follow//"
 }
 
 recreate() { # LOG FIRST LAST
@@ -96,7 +96,7 @@ recreate() { # LOG FIRST LAST
 	bash <(example 'Copy a log from another host')
 	echo '{"price":4}' | sc-log append -q trades
 	run -0 bash <(example 'Copy a log from another host')
-	[[ -z $output ]]
+	[[ ${lines[0]} == "copied 1 new row to 'copy'" ]]
 	same <(sc-log read trades --times) <(sc-log read copy --times)
 }
 
@@ -143,8 +143,11 @@ recreate() { # LOG FIRST LAST
 	same <(sc-log read relay) <(sc-log read copy)
 }
 
-@test "the manual's derived log gets every row once, and refuses a recreated source" {
-	example 'That script is built around' >derive
+@test "a pipeline with a cursor derives every row once, and refuses a recreated source" {
+	cat >derive <<-'END'
+		sc-log create B
+		sc-log read A --cursor B/A.cursor --times --where '.price > 100' | sc-log append --quiet --source A --sparse B
+	END
 	recreate A 99 103
 	bash -eo pipefail derive
 	echo '{"price":104}' | sc-log append -q A
