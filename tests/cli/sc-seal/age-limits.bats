@@ -42,8 +42,9 @@ within() { (($1 >= $2 && $1 <= $2 + $2 / 8 + $3)); }
 	sc-log create t --keep-archive 1d
 	simulate 36 $HOUR --compact
 	LD_PRELOAD=$SC_BUILD/fault/clock.so SC_CLOCK_FILE=$PWD/clock ASAN_OPTIONS=${ASAN_OPTIONS-}:verify_asan_link_order=0 sc-seal t --archive ar
-	rows=$(sc-catchup ar/t --from earliest | wc -l)
-	within $((rows * HOUR / 2)) $DAY 0
+	first=$(sc-catchup ar/t --from earliest --count 1 | jq '.[0]')
+	hour=$((first / 2))
+	within $(((36 - hour) * HOUR)) $DAY 0
 }
 
 # bats test_tags=release
