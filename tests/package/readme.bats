@@ -12,7 +12,7 @@ make() { [[ $1 == @(demo|check) ]] || command make -s -C "$SC_ROOT" OUT="$SC_BUI
 	mkdir home
 	HOME=$PWD/home PATH=${PATH//"$SC_BUILD/bin:"/}
 	unset SC_DUCKDB
-	[[ $(guide list ../../README.md | uniq) == $'Build and test\nExample' ]]
+	[[ $(guide list ../../README.md | uniq) == $'sc\nBuild and test\nExample' ]]
 	eval "$(guide print ../../README.md 'Build and test')"
 	[[ $(command -v sc-log) == "$HOME"/* ]]
 

@@ -137,5 +137,5 @@ timeline() {
 	serve server month
 	wait_for timeline '.known | ago == [240, 0]'
 	sc-seal month --archive A --accept-loss
-	wait_for timeline '(.known | ago) == [480, 0] and (.windows[1].loss.spans | map(ago)) == [[480, 240]]'
+	wait_for timeline '(.known | ago) == [480, 0] and (.windows[1].loss.spans | map(ago)) == [[480, 336]]'
 }
