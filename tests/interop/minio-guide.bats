@@ -165,7 +165,7 @@ restores() {
 	unset -f cp rclone
 	restores 4
 	head -n 3 t/refused.jsonl | cmp - new/t/refused.jsonl
-	equal "$(find downloaded -name '*.blocks' | wc -l)$(find A -name '.copy*')" 1
+	equal "$(find downloaded -name '*.blocks' | wc -l)$(find A -path '*/.copy*/*')" 1
 	echo 5 | sc-log append -q new/t
 	sc-seal new/t --archive downloaded --force
 	sh copy-archive downloaded/t "$remote"
