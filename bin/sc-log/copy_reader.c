@@ -243,7 +243,7 @@ int copy_reader_end(struct copy_reader *r, int rc, struct sc_err *err)
 static int ask(const struct copy *c, const struct copy_opts *o, char *ret_text, size_t size,
 	       struct sc_err *err)
 {
-	struct copy_reader r;
+	struct copy_reader r = {};
 	char piece[1 << 16];
 	size_t len = 0;
 	ssize_t got;

@@ -117,8 +117,8 @@ def bench_stored(rounds: int, record: Report, sides: dict[str, Create], compress
         compare(record, f"replay, {form}, rows/s", "rows/s", {name: [one[name] for one in got] for name in streams}, "more",
                 1.65 if compressed else 1.2)
         got = [{name: stream.replay_with_times() for name, stream in streams.items() if name != MINIMAL} for _ in range(rounds)]
-        compare(record, f"the same with times, {form}, rows/s", "rows/s", {name: [one[name] for one in got] for name in got[0]}, "more",
-                1.5 if compressed else 1)
+        compare(record, f"the same with times, {form}, rows/s", "rows/s",
+                {name: [one[name] for one in got] for name in got[0]}, "more", 1.5 if compressed else 1)
         compare(record, f"bytes on disk per row, {form}", "B",
                 {name: [stream.disk_bytes() / stream.replay_rows] for name, stream in streams.items() if name != MINIMAL},
                 "less", 0.85 if compressed else None)

@@ -20,8 +20,7 @@ class Replays:
     def __init__(self, b: Any, record: Report) -> None:
         self.b, self.record, self.dir = b, record, Path(b.path("replays"))
         (self.dir / "bucket").mkdir(parents=True)
-        self.store, self.env = start_server(b, self.dir / "bucket", delay_ms=0)
-        self.env["PATH"] = f"{Path(b.prog('sc-log')).resolve().parent}:{self.env['PATH']}"
+        self.env = {"PATH": f"{Path(b.prog('sc-log')).resolve().parent}:{os.environ['PATH']}"}
 
     def shell(self, script: str, *words: Any) -> list[Any]:
         return ["bash", "-o", "pipefail", "-ec", f'cd "$0"; {script}', self.dir, *words]
@@ -47,6 +46,8 @@ class Replays:
         return server, f"ws://127.0.0.1:{json.loads(server.stdout.readline())['port']}"
 
     def bench_served(self) -> None:
+        store, s3_env = start_server(self.b, self.dir / "bucket", delay_ms=0)
+        self.env = s3_env | self.env
         server, url = self.serve("journals", "sealed", "archived", "own", "own-sealed")
         remote, remote_url = self.serve("archived", "--archive", "s3://bucket")
         sub = f"sc-sub --from 1 --until-end {url}"
@@ -55,13 +56,13 @@ class Replays:
         self.compare("the same from S3 on loopback", ROWS, (from_s3, f"{sub}/sealed"), "local segments", 0.6)
         for log in "journals", "sealed", "archived", "own", "own-sealed":
             self.compare(f"replay with times, {log}", ROWS, (f"{sub}/{log} --times", f"{sub}/{log}"), "without times", None)
-        self.compare("replay of journals into wc -l", ROWS, (f"{sub}/journals | wc -l", f"{sub}/journals"), "into /dev/null", None)
+        self.compare("replay of journals into wc -l", ROWS, (f"{sub}/journals | wc -l", f"{sub}/journals"), "/dev/null", None)
         pipe = f"rm -rf copy; sc-log read own --to {COPY_ROWS} | sc-log append -q --create copy"
         for name, source in ("a log", "own"), ("an archive", "bucket/archived"), ("a server", f"{url}/own"):
             copy = f"rm -rf copy; sc-log copy -q {source} copy --to {COPY_ROWS}"
             self.compare(f"copy from {name}", COPY_ROWS, (copy, pipe), "a plain pipe, without times", None)
-        self.b.stop(server)
-        self.b.stop(remote)
+        for child in server, remote, store:
+            self.b.stop(child)
 
     def bench_directory(self, logs: int) -> None:
         self.run(f"for i in $(seq {logs}); do sc-log copy -q own dir{logs}/$i --to {DIRECTORY_ROWS // logs}; done")
@@ -76,5 +77,4 @@ def bench_replays(b: Any, record: Report) -> None:
     replays.bench_served()
     for logs in 3, 300:
         replays.bench_directory(logs)
-    b.stop(replays.store)
     shutil.rmtree(replays.dir)

@@ -82,7 +82,8 @@ def plain_form(line, is_text):
     """A row without the differences that retyping makes."""
     if is_text:
         return line
-    return json.dumps({key: int(float(value)) if key == "v" else value for key, value in json.loads(line).items() if value is not None})
+    members = {key: value for key, value in json.loads(line).items() if value is not None}
+    return json.dumps({key: int(float(value)) if key == "v" else value for key, value in members.items()})
 
 
 def read(log, is_text):

@@ -278,7 +278,7 @@ def ways_out(r: Refusal) -> list[Way]:
 
 
 def copy_intact_rows(world: World, command: Command) -> Result:
-    """A copy that stops at damaged rows names them, and the operator continues after them. Its judge gets the rows that are due."""
+    """A copy that stops at damaged rows names them, and the operator continues after them. Its judge gets the due rows."""
     start = f"--from {command.options['--from']}" if command.has("--from") else ""
     read = perform(world, Command(f"sc-log read {shlex.quote(command.operands[0])} {start}"))
     command.stdin, command.meets_damage = read.lines, read.status == 65

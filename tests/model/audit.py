@@ -200,7 +200,8 @@ def audit_check(world: World, log: Log) -> None:
     evident = found.binding if local.archive and not local.follows_store else set()
     if log.archive and files.on_s3(log.archive):
         evident = evident if evident & log.noticed else evident & {"renamed"}
-    if local.is_backup or local.is_trial or local.is_plain_copy:  # its original owns the archive, also after restore --archive none
+    # Its original owns the archive, also after restore --archive none.
+    if local.is_backup or local.is_trial or local.is_plain_copy:
         evident = evident - {"taken_over"} - causes.APART
     if evident and not failed and not world.incident:
         world.fault("check-archive", f"{said} in spite of: {', '.join(sorted(evident))}")

@@ -62,7 +62,8 @@ def kill_once(command, rng):
 def compare():
     lines = subprocess.check_output(["sc-log", "read", "copied", "--times", "--outages"]).splitlines()
     got = [json.loads(line) for line in lines]
-    got = [line[1:] if isinstance(line, list) else {key: line["sc_outage"][key] for key in ("kind", "began", "ended")} for line in got]
+    keys = outage_before(1)
+    got = [line[1:] if isinstance(line, list) else {key: line["sc_outage"][key] for key in keys} for line in got]
     expected = []
     for n in range(1, ROWS + 1):
         expected += [outage_before(n)] * (n % OUTAGE_EVERY == 1 and n > 1)
